@@ -1,6 +1,6 @@
 /** The flags that `orrery check` has and `orrery test` does not. */
 import { Command, Option } from '@commander-js/extra-typings'
-import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
+import { EXPERIMENT_NAMES } from '#runtime/cluster/config/check-settings'
 import { parseDurationFlag, parseWholeNumberFlag } from '../input/options.ts'
 
 export const createCheckFlags = () =>

@@ -1,9 +1,9 @@
 /** Formatting helpers that all report formats of the manifest check share. */
 
 import { stringify } from 'yaml'
-import type { Finding, ManifestCheckReport } from '#check/types'
-import { formatExplanation } from '#inspection/explanations/format'
-import { formatLookAhead } from '#testing/engine/verdict'
+import { formatExplanation } from '#runtime/inspection/explanations/format'
+import type { Finding, ManifestCheckReport } from '#runtime/manifest-check/types'
+import { formatLookAhead } from '#runtime/testing/engine/verdict'
 import type { CheckSummary } from '../inspector/protocol.ts'
 import { redactSecrets, toSingleLine } from '../output/filter.ts'
 import { quoteForShell } from '../output/shell.ts'

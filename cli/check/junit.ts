@@ -1,7 +1,7 @@
 /** The result of a manifest check as JUnit XML: a suite per experiment, and a test case per workload. */
-import type { ExperimentName } from '#cluster/options/check-settings'
-import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
-import { type Diagnostic, formatLookAhead } from '#testing/engine/verdict'
+import type { ExperimentName } from '#runtime/cluster/config/check-settings'
+import { formatSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
+import { type Diagnostic, formatLookAhead } from '#runtime/testing/engine/verdict'
 import { formatJunitSuites, type TestCase } from '../output/junit.ts'
 import { formatFindingDetails, formatObjectLocation, IMAGE_NOTICE, listFindingsForWorkload } from './format.ts'
 import { type CheckSection, listSections, type SectionKind } from './sections.ts'

@@ -1,23 +1,27 @@
 /** `orrery check MANIFESTS`: runs the experiments and writes the reports. */
 
+import { type Duration, formatSeconds } from '#actor-model/options/duration'
 import { parseImageName } from '#api/meta/image-name'
 import { deepEqual } from '#base/collections/equality'
-import { coordinateCheck } from '#check/coordinate'
-import { buildManifestReport, toAllowedGapWarning, toUntestedWarning } from '#check/report'
-import type { ManifestCheckReport } from '#check/types'
-import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
-import { matchesImageBehaviour } from '#node/workload/behaviour'
-import { type Duration, formatSeconds } from '#runtime/base/options/duration'
-import { runTaskAsync } from '#testing/engine/task'
-import { createDiagnostic } from '#testing/engine/verdict'
+import { matchesImageBehaviour } from '#machines/container/behaviour'
+import {
+  type CheckSettings,
+  type ResolvedCheckSettings,
+  resolveCheckSettings,
+} from '#runtime/cluster/config/check-settings'
+import { coordinateCheck } from '#runtime/manifest-check/coordinate'
+import { buildManifestReport, toAllowedGapWarning, toUntestedWarning } from '#runtime/manifest-check/report'
+import type { ManifestCheckReport } from '#runtime/manifest-check/types'
+import { runTaskAsync } from '#runtime/testing/engine/task'
+import { createDiagnostic } from '#runtime/testing/engine/verdict'
 import { describeError, EXIT_CODES, InvalidInputError } from '../common/errors.ts'
 import { getConfiguredProfile } from '../input/config.ts'
 import type { ManifestInput } from '../input/manifests.ts'
 import { toClusterOptions, toConfiguredOptions } from '../input/options.ts'
 import type { ImageProgram } from '../input/programs.ts'
-import { type ManifestJobSetup, omitExperimentCode, type RecordedExperiment } from '../jobs/manifest-jobs.ts'
-import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
 import { applyStrictMode, type StrictModeFlag } from '../output/assumptions.ts'
+import { type ManifestJobSetup, omitExperimentCode, type RecordedExperiment } from '../testing/jobs/manifest-jobs.ts'
+import { type JobRunner, type RunnerFlags, withJobRunner } from '../testing/jobs/runner.ts'
 import { readSourceFiles } from './fix/fix.ts'
 import { formatCounts } from './format.ts'
 import { type FinishedCheck, type OutputFlags, reportCheck, showsDetails } from './output.ts'

@@ -1,5 +1,5 @@
 /** The result of a manifest check as a comment on a pull request. */
-import type { Diagnostic } from '#testing/engine/verdict'
+import type { Diagnostic } from '#runtime/testing/engine/verdict'
 import { escapeText, formatCodeBlock, formatComment, formatDetails, formatSection } from '../output/markdown.ts'
 import {
   formatAdvice,

@@ -1,7 +1,8 @@
 /** Joins the reports of environments that were checked in clusters of their own. */
-import { getCauseKey } from '#check/change/compare-with-base'
-import type { CheckStatus } from '#check/types'
-import { groupBy, uniqueBy } from '#runtime/base/collections'
+
+import { groupBy, uniqueBy } from '#actor-model/base/collections'
+import { getCauseKey } from '#runtime/manifest-check/change/compare-with-base'
+import type { CheckStatus } from '#runtime/manifest-check/types'
 import type { ReportedCheck } from './types.ts'
 
 const STATUSES_WORST_FIRST: readonly CheckStatus[] = ['error', 'warning', 'untested', 'down', 'passed', 'not-run']

@@ -1,8 +1,8 @@
 /** The result of a manifest check as SARIF 2.1.0, which code review tools show beside the manifest's lines. */
 import { relative, sep } from 'node:path'
-import { getCauseKey } from '#check/change/compare-with-base'
-import { FINDINGS_PAGE, findRule } from '#check/rules/index'
-import type { Diagnostic } from '#testing/engine/verdict'
+import { getCauseKey } from '#runtime/manifest-check/change/compare-with-base'
+import { FINDINGS_PAGE, findRule } from '#runtime/manifest-check/rules/index'
+import type { Diagnostic } from '#runtime/testing/engine/verdict'
 import { formatFindingDetails, IMAGE_NOTICE } from './format.ts'
 import { type CheckSection, listSections } from './sections.ts'
 import type { ReportedCheck, ReportedFinding } from './types.ts'

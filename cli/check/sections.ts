@@ -1,7 +1,8 @@
 /** The sections of a manifest check's report, besides its table and findings, and which format shows which of them. */
-import type { ManifestCheckReport, Measurement, ObjectChange } from '#check/types'
-import { groupBy } from '#runtime/base/collections'
-import type { Diagnostic } from '#testing/engine/verdict'
+
+import { groupBy } from '#actor-model/base/collections'
+import type { ManifestCheckReport, Measurement, ObjectChange } from '#runtime/manifest-check/types'
+import type { Diagnostic } from '#runtime/testing/engine/verdict'
 import { createDiagnosticSection, createNestedSection, type Section } from '../output/sections.ts'
 import { pluralize } from '../output/terminal.ts'
 import type { ReportedCheck } from './types.ts'

@@ -1,5 +1,5 @@
 /** The result of a manifest check for the terminal: the change and its new findings, or everything. */
-import { wrapWords } from '#runtime/base/wrap-words'
+import { wrapWords } from '#actor-model/base/wrap-words'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { redactSecrets } from '../output/filter.ts'
 import type { Section } from '../output/sections.ts'

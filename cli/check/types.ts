@@ -1,5 +1,5 @@
 /** The report of a manifest check, extended with what the CLI adds, such as commands and Helm values. */
-import type { Finding, ManifestCheckReport } from '#check/types'
+import type { Finding, ManifestCheckReport } from '#runtime/manifest-check/types'
 import type { RepositoryScope } from './repository/select.ts'
 
 /** The Helm values that have the same effect as a suggested patch. */

@@ -3,20 +3,31 @@
 import { Command } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
 import { formatRfc3339 } from '#base/time/time'
-import { StateTracker } from '#inspection/lifecycle/history'
-import { findKindMismatch } from '#inspection/lifecycle/machines'
-import type { StateFunction } from '#inspection/lifecycle/states'
-import { createDiagnostic, createRunResult, createWarning, type Diagnostic, judge } from '#testing/engine/verdict'
-import { ConformanceChecker } from '#testing/lifecycle/conformance'
+import { StateTracker } from '#runtime/inspection/lifecycle/history'
+import { findKindMismatch } from '#runtime/inspection/lifecycle/machines'
+import type { StateFunction } from '#runtime/inspection/lifecycle/states'
+import {
+  createDiagnostic,
+  createRunResult,
+  createWarning,
+  type Diagnostic,
+  judge,
+} from '#runtime/testing/engine/verdict'
+import { ConformanceChecker } from '#runtime/testing/lifecycle/conformance'
 import { InvalidInputError } from '../common/errors.ts'
 import { isModulePath } from '../input/import-module.ts'
 import { formatLogName, readWatchLog } from '../input/watch-log.ts'
 import { toSingleLine } from '../output/filter.ts'
 import { colorize, pluralize, printJson, printLine } from '../output/terminal.ts'
-import { addReporterFlags, removeStaleReports, writeStatechartReport, writeTestReports } from '../runs/reporters.ts'
-import { formatVerdict, formatWarningsAndUnchecked, getExitCode } from '../runs/verdict.ts'
-import { loadMachine } from '../test-files/machine.ts'
-import { createStateOption, importStateFunction, loadStateFunction } from '../test-files/state-function.ts'
+import {
+  addReporterFlags,
+  removeStaleReports,
+  writeStatechartReport,
+  writeTestReports,
+} from '../testing/runs/reporters.ts'
+import { formatVerdict, formatWarningsAndUnchecked, getExitCode } from '../testing/runs/verdict.ts'
+import { loadMachine } from '../testing/test-files/machine.ts'
+import { createStateOption, importStateFunction, loadStateFunction } from '../testing/test-files/state-function.ts'
 
 export const conformCommand = () =>
   addReporterFlags(new Command('conform'))

@@ -2,12 +2,12 @@
 
 import { resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
-import { resolveClusterOptions } from '#cluster-core/options/options'
+import { resolveClusterOptions } from '#runtime/cluster-state/options/options'
 import { InvalidInputError } from '../common/errors.ts'
-import { writeEnvtestAssets } from '../envtest/assets.ts'
 import { addVersionFlags, parseWholeNumberFlag, toClusterOptions } from '../input/options.ts'
 import { formatEnvironmentAssignment } from '../output/shell.ts'
 import { printLine } from '../output/terminal.ts'
+import { writeEnvtestAssets } from '../serve/envtest/assets.ts'
 
 const ENVIRONMENT_HELP = `
 The fake binaries read these variables when the tests run:

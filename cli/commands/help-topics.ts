@@ -1,6 +1,6 @@
 /** The pages of `orrery help TOPIC`. */
 import { Help, type Option } from '@commander-js/extra-typings'
-import { type FaultCommandHelp, listFaultKindHelp } from '#cluster/control/fault-commands'
+import { type FaultCommandHelp, listFaultKindHelp } from '#runtime/cluster/control/fault-commands'
 import { createCommandWithInputFlags } from '../input/options.ts'
 import { findHelpTopic, getHelpWidth, HELP_TOPICS, type HelpTopic } from '../output/help.ts'
 

@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
-import { createCluster } from '#cluster/create'
-import type { ResolvedClusterOptions } from '#cluster-core/options/options'
+import { createCluster } from '#runtime/cluster/create'
+import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
 import { InvalidInputError } from '../common/errors.ts'
 import { applyManifestInput, warnAboutMissingObjects } from '../input/apply-manifests.ts'
 import { type ConfigFlag, withConfig } from '../input/config.ts'

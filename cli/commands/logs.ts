@@ -1,6 +1,6 @@
 /** `orrery control logs`: queries the log store of a running `orrery serve`. */
 import { Command } from '@commander-js/extra-typings'
-import type { LogEntry } from '#cluster-core/queries/logs'
+import type { LogEntry } from '#runtime/cluster-state/queries/logs'
 import { parseDurationFlag, parseWholeNumberFlag } from '../input/options.ts'
 import { formatLogEntry } from '../output/container-logs.ts'
 import { printJson, printLine } from '../output/terminal.ts'

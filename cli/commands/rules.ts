@@ -1,6 +1,6 @@
 /** `orrery tools rules`: prints the rules that kube-proxy has written on a node. */
-import { createCluster } from '#cluster/create'
-import { awaitReadiness } from '#cluster/waits/readiness'
+import { createCluster } from '#runtime/cluster/create'
+import { awaitReadiness } from '#runtime/cluster/waits/readiness'
 import { InvalidInputError } from '../common/errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { getConfiguredProfile } from '../input/config.ts'
@@ -8,7 +8,7 @@ import { createCommandWithFullClusterFlags, toClusterOptions, toConfiguredOption
 import { printDocument } from '../output/terminal.ts'
 import { printWarnings } from '../output/warnings.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
-import { loadInputFiles } from '../test-files/load.ts'
+import { loadInputFiles } from '../testing/test-files/load.ts'
 
 const UNREADY_ADVICE = {
   why: 'Not all workloads became ready. A Service sends requests only to ready pods, so the rules may lack endpoints that you expect.',

@@ -1,7 +1,7 @@
 /** `orrery control time`: shows or controls the clock of a running `orrery serve`. */
 import { Argument, Command } from '@commander-js/extra-typings'
+import { formatVirtualTime } from '#actor-model/options/duration'
 import { formatDuration } from '#base/time/duration'
-import { formatVirtualTime } from '#runtime/base/options/duration'
 import { InvalidInputError } from '../common/errors.ts'
 import { parseDurationFlag } from '../input/options.ts'
 import { withSuggestions } from '../output/completion.ts'

@@ -2,7 +2,7 @@
 import { Command } from '@commander-js/extra-typings'
 import { EXIT_CODES, InvalidInputError } from '../common/errors.ts'
 import { parseDurationFlag } from '../input/options.ts'
-import { createQueueOption, createWorkersOption, resolveThreadCount } from '../jobs/options.ts'
+import { createQueueOption, createWorkersOption, resolveThreadCount } from '../testing/jobs/options.ts'
 
 export const workerCommand = () =>
   new Command('worker')
@@ -22,6 +22,6 @@ export const workerCommand = () =>
       if (lockDuration < 1_000 || lockDuration > 3_600_000)
         throw new InvalidInputError('--lock-duration must be between 1s and 1h')
       for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(EXIT_CODES.success))
-      const { startQueueWorker } = await import('../jobs/queue-worker.ts')
+      const { startQueueWorker } = await import('../testing/jobs/queue-worker.ts')
       await startQueueWorker(queue, resolveThreadCount(workers), Math.round(lockDuration), operator)
     })

@@ -39,7 +39,7 @@ export class BlockingWorker<Command, Message> {
   /**
    * Blocks until the thread has loaded its code.
    *
-   * @param entry An entry of cli/dev/build.js, such as `cli/operator/relay-thread`.
+   * @param entry An entry of cli/dev/build.js, such as `cli/testing/operator/relay-thread`.
    * @throws {Error} When the code cannot be loaded.
    */
   constructor(entry: string) {

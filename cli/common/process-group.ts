@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { tryCall } from '#runtime/base/try-call'
+import { tryCall } from '#actor-model/base/try-call'
 
 /** A line for the platform's shell, or a program with its arguments, which no shell interprets. */
 type Command = string | readonly string[]

@@ -1,7 +1,7 @@
 /** Finds the TypeScript project that a file of the user belongs to. */
 import { dirname, join, resolve } from 'node:path'
 import { createFilesMatcher, findTsconfig, parseTsconfig, type TsConfigResult } from 'get-tsconfig'
-import { getErrorMessage } from '#runtime/base/error-message'
+import { getErrorMessage } from '#actor-model/base/error-message'
 import { isFile } from './confine.ts'
 
 export interface Project {

@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { UsageError } from '#actor-model/options/usage-error'
 import { getOwnProperty } from '#base/collections/own-property'
-import { UsageError } from '#runtime/base/options/usage-error'
 import { isFile, toRelativePath } from '../common/confine.ts'
 import { isChart } from './render.ts'
 

@@ -3,9 +3,9 @@ import { hash } from 'node:crypto'
 import { gunzipSync } from 'node:zlib'
 import { LRUCache } from 'lru-cache'
 import { isRecord } from '#base/collections/records'
-import type { HelmOutput } from '#cluster/helm/program'
-import { RELEASE_SECRET_TYPE } from '#cluster-core/queries/release-view'
-import type { HttpResponse } from '#control-plane/kube-apiserver/http'
+import type { HttpResponse } from '#machines/control-plane/kube-apiserver/http'
+import type { HelmOutput } from '#runtime/cluster/helm/program'
+import { RELEASE_SECRET_TYPE } from '#runtime/cluster-state/queries/release-view'
 import type { ViewRequest } from './protocol.ts'
 
 export interface Fingerprint {

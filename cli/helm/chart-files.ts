@@ -2,7 +2,7 @@
 
 import { basename, posix, relative, sep } from 'node:path'
 import { memoizeByText } from '#base/collections/memoize'
-import { listFileCredentials } from '#inspection/redaction/credential-values'
+import { listFileCredentials } from '#runtime/inspection/redaction/credential-values'
 import { listFolder } from '../common/confine.ts'
 import { readDecodedFile } from '../common/encoding.ts'
 import { visitArchive } from './chart-schemas.ts'

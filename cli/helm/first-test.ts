@@ -2,9 +2,9 @@
 
 import { readFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
+import { tryCall } from '#actor-model/base/try-call'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
-import { tryCall } from '#runtime/base/try-call'
 import { listFolder } from '../common/confine.ts'
 import { InvalidInputError } from '../common/errors.ts'
 import { PACKAGE_ROOT } from '../common/package-root.ts'

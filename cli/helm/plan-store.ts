@@ -7,8 +7,8 @@ import { existsSync, linkSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import type { HelmOutput } from '#cluster/helm/program'
 import type { ExternalOperation, RecordedExternalOperation } from '#runtime/actor-system/actor-system'
+import type { HelmOutput } from '#runtime/cluster/helm/program'
 import type { Answer } from './answers.ts'
 import { openPlanFolder } from './plan-folder.ts'
 

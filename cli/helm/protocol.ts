@@ -1,6 +1,7 @@
 /** The messages between the simulation and the thread that runs Helm. */
-import type { HelmOutput } from '#cluster/helm/program'
-import type { HttpResponse } from '#control-plane/kube-apiserver/http'
+
+import type { HttpResponse } from '#machines/control-plane/kube-apiserver/http'
+import type { HelmOutput } from '#runtime/cluster/helm/program'
 
 /** The real time after which Helm is killed. */
 export const HELM_TIMEOUT_MS = 100_000

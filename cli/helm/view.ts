@@ -3,26 +3,26 @@
  * committed objects as `cluster.get` does, so it takes no virtual time and needs no running control plane.
  */
 
-import type { ReadableCluster } from '#cluster-core/queries/object-reader'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type HttpResponse,
   type RoutedApiRequest,
   routeHttpRequest,
   statusToHttpResponse,
   toHttpResponse,
-} from '#control-plane/kube-apiserver/http'
-import { newBadRequest, newNotFoundForRequest, toErrorResponse } from '#control-plane/kube-apiserver/statuses'
-import { buildListResult } from '#control-plane/kube-apiserver/watch-cache/reads'
+} from '#machines/control-plane/kube-apiserver/http'
+import { newBadRequest, newNotFoundForRequest, toErrorResponse } from '#machines/control-plane/kube-apiserver/statuses'
+import { buildListResult } from '#machines/control-plane/kube-apiserver/watch-cache/reads'
 import {
   isSelectionPredicate,
   matchesSelectionPredicate,
   parseSelectionPredicate,
-} from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
-import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+} from '#machines/control-plane/kube-apiserver/watch-cache/selection-predicate'
+import { EMPTY_WATCH_CACHE } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiResponse } from '#protocol/api'
 import { ADMIN_USER } from '#protocol/kubectl'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
+import type { ReadableCluster } from '#runtime/cluster-state/queries/object-reader'
 import type { ViewRequest } from './protocol.ts'
 
 /** Helm accepts JSON too, in which a plan's key can tell the fields apart. */

@@ -1,10 +1,10 @@
 /** Reads the `--accepted` file, which lists the known findings that do not fail a systematic fault search. */
 
+import { getErrorMessage } from '#actor-model/base/error-message'
+import { InvalidOptionsError } from '#actor-model/options/invalid-options-error'
+import { parseOptions } from '#actor-model/options/parse'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
-import { getErrorMessage } from '#runtime/base/error-message'
-import { InvalidOptionsError } from '#runtime/base/options/invalid-options-error'
-import { parseOptions } from '#runtime/base/options/parse'
-import { type AcceptedFinding, acceptedFindingsSchema } from '#testing/search/systematic/accepted'
+import { type AcceptedFinding, acceptedFindingsSchema } from '#runtime/testing/search/systematic/accepted'
 import { InvalidInputError } from '../common/errors.ts'
 import { registerUntrustedText } from '../output/filter.ts'
 import { findLine } from './config.ts'

@@ -1,7 +1,7 @@
 /** The flags `--since` and `--until` of `orrery draw`, which name a moment of a run by its time or by a note. */
 import { InvalidArgumentError } from '@commander-js/extra-typings'
-import { listNotes } from '#inspection/changes/notes'
-import type { ClusterTrace } from '#inspection/trace/trace'
+import { listNotes } from '#runtime/inspection/changes/notes'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 import { InvalidInputError } from '../common/errors.ts'
 import { parseDurationFlag } from './options.ts'
 

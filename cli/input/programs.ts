@@ -2,9 +2,10 @@
  * Node.js programs on the command line. A program runs with the user's rights, so its code comes only from `--program`
  * or from a test file that the user names. Recordings and jobs hold just its name and hash.
  */
-import type { ClusterOptions } from '#cluster-core/options/options'
+
 import type { ProgramReference } from '#protocol/program'
 import { findProgram, hasProgramNamed, toProgramReference } from '#protocol/program-registry'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { InvalidInputError } from '../common/errors.ts'
 import { quoteForShell } from '../output/shell.ts'
 

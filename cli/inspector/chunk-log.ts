@@ -1,7 +1,7 @@
 /** The chunks of a live trace, of which each page downloads only those that it lacks. */
 import { isDeepStrictEqual } from 'node:util'
-import { createChunkLists } from '#inspection/recording/chunk-lists'
-import type { TraceChunk } from '#inspection/trace/trace'
+import { createChunkLists } from '#runtime/inspection/recording/chunk-lists'
+import type { TraceChunk } from '#runtime/inspection/trace/trace'
 
 export class ChunkLog {
   private entries: { readonly chunk: TraceChunk; readonly cursor: number }[] = []

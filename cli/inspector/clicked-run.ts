@@ -1,14 +1,15 @@
 /** A run of a model that waits after its last step, until the user clicks another event or ends the path. */
-import type { Cluster } from '#cluster/cluster'
-import type { Simulation } from '#runtime/simulation/simulation'
-import { RunAbandonedError } from '#testing/engine/errors'
-import { runTaskAsync } from '#testing/engine/task'
-import type { PlannedPath, PlannedStep } from '#testing/model/path'
-import type { PathOutcome } from '#testing/model/path-run'
-import { type PathController, runPath } from '#testing/model/run-path'
-import type { LoggedStep } from '#testing/model/step-log'
-import type { ParsedModelTest } from '#testing/model/test-options'
-import { describeModelStep } from '../runs/model-run.ts'
+
+import type { Simulation } from '#runtime/actor-system/simulation/simulation'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { RunAbandonedError } from '#runtime/testing/engine/errors'
+import { runTaskAsync } from '#runtime/testing/engine/task'
+import type { ParsedModelTest } from '#runtime/testing/model/options/test-options'
+import type { PlannedPath, PlannedStep } from '#runtime/testing/model/paths/path'
+import type { PathOutcome } from '#runtime/testing/model/running/path-run'
+import { type PathController, runPath } from '#runtime/testing/model/running/run-path'
+import type { LoggedStep } from '#runtime/testing/model/steps/step-log'
+import { describeModelStep } from '../testing/runs/model-run.ts'
 import type { StepTracer } from './step-tracer.ts'
 
 export class ClickedRun implements PathController {

@@ -1,6 +1,6 @@
 /** Connects the inspector to a cluster that runs against the wall clock. */
-import type { Cluster } from '#cluster/cluster'
-import { type InspectorCommand, LiveSession } from '#cluster/control/live-session'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { type InspectorCommand, LiveSession } from '#runtime/cluster/control/live-session'
 import type { LiveClock } from '../serve/live-clock.ts'
 import { ChunkLog } from './chunk-log.ts'
 import type { TraceUpdate } from './protocol.ts'

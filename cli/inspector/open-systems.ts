@@ -1,7 +1,7 @@
 /** Makes sure that each system of a model is torn down once, even if its run hangs or the process is stopped. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { RunAbandonedError } from '#testing/engine/errors'
-import type { ParsedModelTest } from '#testing/model/test-options'
+import { RunAbandonedError } from '#runtime/testing/engine/errors'
+import type { ParsedModelTest } from '#runtime/testing/model/options/test-options'
 
 /** How long to wait for a `setup` or a `teardown` that is under way. */
 const GRACE_PERIOD_MS = 30_000

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
-import { getErrorMessage } from '#runtime/base/error-message'
+import { getErrorMessage } from '#actor-model/base/error-message'
 import { redactSecrets } from '../output/filter.ts'
 import type { LoadStatus, TraceUpdate } from './protocol.ts'
 

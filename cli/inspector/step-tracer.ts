@@ -1,11 +1,12 @@
 /** Traces a model's live system. A replay would call the user's machines twice, which could change the next step. */
-import type { Cluster } from '#cluster/cluster'
-import { createdClusters } from '#cluster/create'
-import { TraceRecorder } from '#inspection/recording/recorder'
-import { MAX_TRACE_STEPS } from '#inspection/recording/replay'
-import { findLastAtMost, type TraceChunk, type TracedModelStep } from '#inspection/trace/trace'
-import { createSimulation, type Simulation } from '#runtime/simulation/simulation'
-import type { RecordedModelStep } from '../runs/types.ts'
+
+import { createSimulation, type Simulation } from '#runtime/actor-system/simulation/simulation'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createdClusters } from '#runtime/cluster/create'
+import { TraceRecorder } from '#runtime/inspection/recording/recorder'
+import { MAX_TRACE_STEPS } from '#runtime/inspection/recording/replay'
+import { findLastAtMost, type TraceChunk, type TracedModelStep } from '#runtime/inspection/trace/trace'
+import type { RecordedModelStep } from '../testing/runs/types.ts'
 import type { TestOutcome } from './report.ts'
 
 /** Holds the place of a model's step in the trace until its result is known. */

@@ -1,12 +1,12 @@
 /** The playground's built-in lessons. */
 
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
-import type { etcdMachine } from '#control-plane/etcd/member'
+import type { etcdMachine } from '#machines/control-plane/etcd/member'
 import type { Pod } from '#protocol/objects'
 import { etcdPeerActor } from '#protocol/raft'
 import { isInState } from '#protocol/states'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import type { Lesson } from './protocol.ts'
 import { createSampleManifest } from './sample-manifest.ts'
 

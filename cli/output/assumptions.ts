@@ -1,15 +1,15 @@
 /** Reports what the simulator had to assume about features that it does not model, and enforces `--strict`. */
 import { getSimulatorAssumptionKey, type SimulatorAssumption } from '#api/assumptions/assumption'
-import type { Cluster } from '#cluster/cluster'
-import { parseWarningId, WARNINGS } from '#cluster/options/warnings'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { parseWarningId, WARNINGS } from '#runtime/cluster/config/warnings'
 import {
   formatOverride,
   formatSimulationGapOccurrence,
   formatSimulatorAssumptions,
   isMissingAddress,
   isUnmodelledBehaviour,
-} from '#cluster-core/queries/assumptions'
-import { createDiagnostic, type Verdict, type Warning } from '#testing/engine/verdict'
+} from '#runtime/cluster-state/queries/assumptions'
+import { createDiagnostic, type Verdict, type Warning } from '#runtime/testing/engine/verdict'
 import { EXIT_CODES } from '../common/errors.ts'
 import { onExit } from './on-exit.ts'
 import { formatWarning } from './sections.ts'

@@ -1,6 +1,6 @@
 /** Formats entries of the log store for the terminal. */
 import { formatRfc3339 } from '#base/time/time'
-import type { LogEntry } from '#cluster-core/queries/logs'
+import type { LogEntry } from '#runtime/cluster-state/queries/logs'
 import { toSingleLine } from './filter.ts'
 
 export const formatLogEntry = ({ at, namespace, pod, container, text }: LogEntry): string =>

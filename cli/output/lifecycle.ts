@@ -1,5 +1,5 @@
 /** Writes an object's observed states as an XState machine that `conformsTo` and `orrery conform` accept. */
-import type { ObservedLifecycle } from '#testing/lifecycle/observe'
+import type { ObservedLifecycle } from '#runtime/testing/lifecycle/observe'
 import { toSanitizedJson } from './filter.ts'
 
 export function renderLifecycleMachine({ config }: ObservedLifecycle, format: 'json' | 'ts'): string {

@@ -1,5 +1,5 @@
-import { formatVirtualTime } from '#runtime/base/options/duration'
-import { setLookAheadListener } from '#testing/engine/look-ahead/progress'
+import { formatVirtualTime } from '#actor-model/options/duration'
+import { setLookAheadListener } from '#runtime/testing/engine/look-ahead/progress'
 import { printErrorLineSync } from './terminal.ts'
 
 const INTERVAL_MS = 10_000

@@ -1,7 +1,8 @@
 /** Groups the built-in machines for `orrery draw --list` and the statechart reference. */
-import { GENERIC_MACHINES, type GenericMachine, listInstances } from '#cluster/statecharts/generic-machines'
+
+import { groupBy } from '#actor-model/base/collections'
 import { type MachineCatalogEntry, machineCatalog } from '#machines/catalogue'
-import { groupBy } from '#runtime/base/collections'
+import { GENERIC_MACHINES, type GenericMachine, listInstances } from '#runtime/cluster/statecharts/generic-machines'
 
 export interface ComponentMachines {
   readonly component: string

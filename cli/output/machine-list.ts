@@ -2,8 +2,8 @@
 
 import { type MachineCatalogEntry, machineCatalog } from '#machines/catalogue'
 import { COMPONENTS, CONTROLLER_ALIASES } from '#machines/components'
+import { listStateNodes, listTransitions } from '#runtime/actor-system/statechart/coverage'
 import { wrapText } from '#runtime/diagrams/text'
-import { listStateNodes, listTransitions } from '#runtime/statechart/coverage'
 import { type ComponentMachines, groupMachines } from './machine-groups.ts'
 import { colorize, printJson, printLine } from './terminal.ts'
 

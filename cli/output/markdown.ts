@@ -4,7 +4,7 @@
  */
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
+import { formatSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
 import { formatAssumptionHeading } from './assumptions.ts'
 import { filterText, toSingleLine } from './filter.ts'
 import type { Section } from './sections.ts'

@@ -1,5 +1,5 @@
 /** Work that a long-running command must do however it is stopped. */
-import { getErrorMessage } from '#runtime/base/error-message'
+import { getErrorMessage } from '#actor-model/base/error-message'
 import { printErrorLine } from './terminal.ts'
 
 export const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const

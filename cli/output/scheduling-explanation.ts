@@ -1,6 +1,6 @@
 /** Formats the scheduler's explanation of a pod's placement for the terminal. */
 import { alignTableColumns } from '#api/printers/format-table'
-import type { NodeFitExplanation, SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
+import type { NodeFitExplanation, SchedulingExplanation } from '#machines/control-plane/kube-scheduler/explain'
 import { colorize } from './terminal.ts'
 
 /** @param node The node that the pod was scheduled on; undefined if that is unknown or the pod is unscheduled. */

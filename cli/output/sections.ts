@@ -1,5 +1,5 @@
 /** The titled lists of which reports consist. */
-import { type Diagnostic, formatMessage } from '#testing/engine/verdict'
+import { type Diagnostic, formatMessage } from '#runtime/testing/engine/verdict'
 
 /** A titled list in a report. It is left out if it has no items. */
 export interface Section {

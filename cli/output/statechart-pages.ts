@@ -1,9 +1,9 @@
 /** Pages that show all views of a statechart, with tables of its states and transitions. */
 import type { AnyStateMachine } from 'xstate'
-import { drawStatechart, findOriginalMachine, getComponentMachine } from '#cluster/statecharts/draw-component'
-import { createGenericMachine, GENERIC_MACHINES, listInstances } from '#cluster/statecharts/generic-machines'
 import type { MachineCatalogEntry } from '#machines/catalogue'
 import { findComponent } from '#machines/components'
+import { drawStatechart, findOriginalMachine, getComponentMachine } from '#runtime/cluster/statecharts/draw-component'
+import { createGenericMachine, GENERIC_MACHINES, listInstances } from '#runtime/cluster/statecharts/generic-machines'
 import { type DrawStatechartOptions, layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'
 import { createMainFlowView, layoutFlow } from '#runtime/diagrams/statechart/flow'
 import { describeStatechart, type Statechart } from '#runtime/diagrams/statechart/model'

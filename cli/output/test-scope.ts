@@ -1,5 +1,5 @@
 /** Keeps the tests of one command apart, so that what one has learned does not change the report of another. */
-import { SecretRedactor } from '#inspection/redaction/redact'
+import { SecretRedactor } from '#runtime/inspection/redaction/redact'
 import { getOutputRedactor, toSanitizedJson, withRedactor } from './filter.ts'
 
 export class TestScope {

@@ -1,6 +1,7 @@
 /** Formats timeline entries for the terminal. */
-import type { TimelineEntry } from '#inspection/recording/timeline'
-import { formatVirtualTime, isLongDuration } from '#runtime/base/options/duration'
+
+import { formatVirtualTime, isLongDuration } from '#actor-model/options/duration'
+import type { TimelineEntry } from '#runtime/inspection/recording/timeline'
 import { toSingleLine } from './filter.ts'
 import { colorize } from './terminal.ts'
 

@@ -1,5 +1,5 @@
 /** The warnings of commands that run no test. They have no ID, because the option `warnings` does not apply to them. */
-import { formatAdvice, type WarningAdvice } from '#testing/engine/verdict'
+import { formatAdvice, type WarningAdvice } from '#runtime/testing/engine/verdict'
 import { printErrorLine } from './terminal.ts'
 
 /** Prints each message to standard error, and then the advice that they share. */

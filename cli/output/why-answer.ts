@@ -1,17 +1,17 @@
 /** Computes the answer of `orrery why` as JSON data, in the CLI or in the server that it asks. */
 
-import type { Cluster } from '#cluster/cluster'
-import { type PodSchedulingAttempt, SchedulingAttemptRecorder } from '#cluster-core/queries/explain-scheduling'
-import type { SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
-import type { Explanation } from '#inspection/changes/types'
-import { explainObject } from '#inspection/explanations/explain'
-import { type CausalMessage, listCausalMessages } from '#inspection/explanations/messages'
-import { traceRecording } from '#inspection/recording/replay'
-import { findNamedActor } from '#inspection/trace/component-actor'
-import { resolveObjectKey } from '#inspection/trace/object-reference'
-import type { ClusterTrace } from '#inspection/trace/trace'
+import { getErrorMessage } from '#actor-model/base/error-message'
+import type { SchedulingExplanation } from '#machines/control-plane/kube-scheduler/explain'
 import type { Recording } from '#runtime/actor-system/replay/record'
-import { getErrorMessage } from '#runtime/base/error-message'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { type PodSchedulingAttempt, SchedulingAttemptRecorder } from '#runtime/cluster-state/queries/explain-scheduling'
+import type { Explanation } from '#runtime/inspection/changes/types'
+import { explainObject } from '#runtime/inspection/explanations/explain'
+import { type CausalMessage, listCausalMessages } from '#runtime/inspection/explanations/messages'
+import { traceRecording } from '#runtime/inspection/recording/replay'
+import { findNamedActor } from '#runtime/inspection/trace/component-actor'
+import { resolveObjectKey } from '#runtime/inspection/trace/object-reference'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 import { InvalidInputError } from '../common/errors.ts'
 
 export interface RecordedRun {

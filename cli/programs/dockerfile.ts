@@ -1,12 +1,12 @@
 /** Reads the settings of a Dockerfile's last stage. See https://docs.docker.com/reference/dockerfile/. */
 import { posix } from 'node:path'
 import { DockerfileParser } from 'dockerfile-ast'
+import { getErrorMessage } from '#actor-model/base/error-message'
+import { tryCall } from '#actor-model/base/try-call'
 import { getOwnProperty } from '#base/collections/own-property'
-import { parseSignalName } from '#node/shell/commands/system'
-import { DEFAULT_PATH } from '#node/shell/variables'
+import { parseSignalName } from '#machines/container/shell/commands/system'
+import { DEFAULT_PATH } from '#machines/container/shell/variables'
 import type { ImageConfig } from '#protocol/program-image'
-import { getErrorMessage } from '#runtime/base/error-message'
-import { tryCall } from '#runtime/base/try-call'
 import { InvalidInputError } from '../common/errors.ts'
 
 type Variables = Record<string, string>

@@ -3,12 +3,12 @@
  * are searched and not run, since they may wait for a database or need the pod's variables.
  */
 import { posix } from 'node:path'
-import { emptyFileSystem } from '#node/workload/files'
-import { type ImageWithEntry, locatePackage, resolveImageCommand } from '#node/workload/start/image'
-import { findInstalledCommand } from '#node/workload/start/installed-commands'
-import { NODE_COMMAND, parseNodeArguments, toNodeWords } from '#node/workload/start/node-arguments'
-import { isStartScript, listScriptsToRun, parseRunScript } from '#node/workload/start/package-scripts'
-import { resolveScript } from '#node/workload/start/resolve-script'
+import { emptyFileSystem } from '#machines/container/files'
+import { type ImageWithEntry, locatePackage, resolveImageCommand } from '#machines/container/start/image'
+import { findInstalledCommand } from '#machines/container/start/installed-commands'
+import { NODE_COMMAND, parseNodeArguments, toNodeWords } from '#machines/container/start/node-arguments'
+import { isStartScript, listScriptsToRun, parseRunScript } from '#machines/container/start/package-scripts'
+import { resolveScript } from '#machines/container/start/resolve-script'
 import type { ImageConfig } from '#protocol/program-image'
 
 function splitCommands(script: string, env: ImageConfig['env']): string[][] {

@@ -1,9 +1,9 @@
 /** Finds out whether programs can run on this version of Node.js, before a gap can look like a bug in one of them. */
 import { dirname } from 'node:path'
-import { emptyFileSystem } from '#node/workload/files'
-import { openProgramFiles } from '#node/workload/node-process/files'
+import { getErrorMessage } from '#actor-model/base/error-message'
+import { emptyFileSystem } from '#machines/container/files'
+import { openProgramFiles } from '#machines/container/node-process/files'
 import type { ProgramEffect, ProgramInput } from '#protocol/program'
-import { getErrorMessage } from '#runtime/base/error-message'
 import { InvalidInputError } from '../common/errors.ts'
 import { isTestedVersion, TESTED_VERSIONS } from './node-versions.ts'
 import { ProgramThread } from './thread.ts'

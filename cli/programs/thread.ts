@@ -1,7 +1,7 @@
 /** The simulation's side of a program's thread. The simulation blocks while the thread handles an input. */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { LimitExceededError } from '#actor-model/options/usage-error'
 import type { ProgramEffect, ProgramInput, ProgramInstance, ProgramSource, ProgramSystem } from '#protocol/program'
-import { LimitExceededError } from '#runtime/base/options/usage-error'
 import { type Compiler, type InputMessage, TURN, type WorkerData, type WorkerMessage } from './messages.ts'
 import { ThreadPool } from './thread-pool.ts'
 

@@ -4,10 +4,10 @@
  */
 
 import type { EventObject } from 'xstate'
-import { isRequestWithheld } from '#faults/schedule'
+import type { Address } from '#actor-model/contract'
 import type { ApiServerAddress } from '#protocol/api'
-import type { Address } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { isRequestWithheld } from '#runtime/faults/schedule'
 import { ServiceAccountTokenSigner } from './token-signer.ts'
 
 /** The actor address shared by all external clients, on the simulated workstation host. */

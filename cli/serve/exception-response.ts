@@ -1,7 +1,7 @@
 import type { Http2ServerResponse } from 'node:http2'
-import { exceptionToInternalErrorStatus } from '#control-plane/kube-apiserver/handlers/recovery'
-import { statusToHttpResponse } from '#control-plane/kube-apiserver/http'
-import { getErrorMessage } from '#runtime/base/error-message'
+import { getErrorMessage } from '#actor-model/base/error-message'
+import { exceptionToInternalErrorStatus } from '#machines/control-plane/kube-apiserver/handlers/recovery'
+import { statusToHttpResponse } from '#machines/control-plane/kube-apiserver/http'
 import { abortHttpResponse, writeHttpResponse } from './transport.ts'
 
 /** Answers 500, or aborts a response that has already begun. */

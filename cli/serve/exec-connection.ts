@@ -1,8 +1,8 @@
 /** The client's side of an exec or attach, over a WebSocket or SPDY (kubelet/pkg/cri/streaming/remotecommand). */
 import type { Duplex } from 'node:stream'
-import { decodeExecStdin, encodeExecOutput } from '#control-plane/kube-apiserver/http'
-import type { PodExecOptions } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
-import { newBadRequest } from '#control-plane/kube-apiserver/statuses'
+import { decodeExecStdin, encodeExecOutput } from '#machines/control-plane/kube-apiserver/http'
+import type { PodExecOptions } from '#machines/control-plane/kube-apiserver/pod-subresources/exec-location'
+import { newBadRequest } from '#machines/control-plane/kube-apiserver/statuses'
 import type { PodExecResult } from '#protocol/api'
 import { closeChannels, onChannelMessage, sendChannelMessage, V4_CHANNEL_PROTOCOLS } from './channel-socket.ts'
 import {

@@ -2,11 +2,12 @@
  * Handles stdin for exec and attach. A shell receives its input line by line; any other command starts when its input
  * is complete.
  */
+
+import { CTRL_C } from '#machines/container/shell/shell'
 import type {
   PodExecOptions,
   TerminalInput as ShellInput,
-} from '#control-plane/kube-apiserver/pod-subresources/exec-location'
-import { CTRL_C } from '#node/shell/shell'
+} from '#machines/control-plane/kube-apiserver/pod-subresources/exec-location'
 import type { PodExecResult } from '#protocol/api'
 import type { ExecConnection } from './exec-connection.ts'
 import { type TerminalInput, TerminalLineDiscipline } from './line-discipline.ts'

@@ -3,12 +3,12 @@
  * operations. Virtual time is paused during each call, so real latency does not affect the simulation.
  */
 
-import type { Cluster } from '#cluster/cluster'
-import { resolveSchedulerConfiguration } from '#cluster-core/options/scheduler-options'
-import type { SchedulerExtender } from '#control-plane/kube-scheduler/extenders/extender'
+import type { SchedulerExtender } from '#machines/control-plane/kube-scheduler/extenders/extender'
 import { type ExtenderRequest, type ExtenderResponse, toExtenderAddress } from '#protocol/extender'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { EventQueueItem } from '#runtime/actor-system/queue-item'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { resolveSchedulerConfiguration } from '#runtime/cluster-state/options/scheduler-options'
 import { findRefusalReason } from './allowed-hosts.ts'
 
 export class SchedulerExtenderGateway {

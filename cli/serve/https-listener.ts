@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import { createSecureServer, type Http2SecureServer, type Http2ServerRequest } from 'node:http2'
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream'
-import type { HttpRequest } from '#control-plane/kube-apiserver/http'
+import type { HttpRequest } from '#machines/control-plane/kube-apiserver/http'
 import type { ServingCertificates } from './certificates.ts'
 
 /** With Node's default of 10, one large unsent response makes other requests on its HTTP/2 connection fail. */

@@ -10,9 +10,9 @@ import {
   type HttpRequest,
   routeHttpRequest,
   statusToHttpResponse,
-} from '#control-plane/kube-apiserver/http'
-import { formatWarningHeader } from '#control-plane/kube-apiserver/http/response/warning-header'
-import { newWriteTimeoutError } from '#control-plane/kube-apiserver/statuses'
+} from '#machines/control-plane/kube-apiserver/http'
+import { formatWarningHeader } from '#machines/control-plane/kube-apiserver/http/response/warning-header'
+import { newWriteTimeoutError } from '#machines/control-plane/kube-apiserver/statuses'
 import type { UserInfo } from '#protocol/api'
 import type { ApiHttpHandlers } from './api-handlers.ts'
 import type { ServingCertificates } from './certificates.ts'

@@ -6,8 +6,8 @@ import {
   type RoutedApiRequest,
   toHttpResponse,
   toPortForwardRequest,
-} from '#control-plane/kube-apiserver/http'
-import type { PodExecOptions } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
+} from '#machines/control-plane/kube-apiserver/http'
+import type { PodExecOptions } from '#machines/control-plane/kube-apiserver/pod-subresources/exec-location'
 import type { ApiRequest, ApiResponse, PodExecResult } from '#protocol/api'
 import type { Pod } from '#protocol/objects'
 import { type ApiHttpHandlers, LOG_POLL_INTERVAL_MS, STREAM_ACCEPT_DELAY_MS } from './api-handlers.ts'

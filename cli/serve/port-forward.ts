@@ -5,7 +5,7 @@
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http'
 import { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
-import { getForwardedPorts, PORT_FORWARD_PROTOCOL } from '#control-plane/kube-apiserver/http'
+import { getForwardedPorts, PORT_FORWARD_PROTOCOL } from '#machines/control-plane/kube-apiserver/http'
 import type { ApiResponse } from '#protocol/api'
 import { omitHopByHopHeaders, type ProxiedMessage } from '#protocol/network'
 import { closeChannels, onChannelMessage, sendChannelMessage, V4_CHANNEL_PROTOCOLS } from './channel-socket.ts'

@@ -1,6 +1,7 @@
 /** Saves a run of `orrery serve`, with its client requests and webhook responses, for `orrery replay`. */
-import type { Cluster } from '#cluster/cluster'
-import { getErrorMessage } from '#runtime/base/error-message'
+
+import { getErrorMessage } from '#actor-model/base/error-message'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { InvalidInputError } from '../common/errors.ts'
 import { recordCluster } from '../input/config.ts'
 import { onExit } from '../output/on-exit.ts'

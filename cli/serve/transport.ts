@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { constants, type Http2ServerResponse } from 'node:http2'
 import type { Readable } from 'node:stream'
 import { MAX_BODY_BYTES } from '#api/meta/request-limits'
-import type { HttpResponse } from '#control-plane/kube-apiserver/http'
+import type { HttpResponse } from '#machines/control-plane/kube-apiserver/http'
 
 /** kube-apiserver's `--request-timeout`, in real time. */
 const BODY_TIMEOUT_MS = 60_000

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { type Agent, request } from 'node:https'
 import { isIP, isIPv6 } from 'node:net'
 import { parseExactJson, stringifyExactJson } from '#base/encoding/int64'
-import { findJsonDepthError, findJsonSyntaxError } from '#control-plane/kube-apiserver/http/json-error'
+import { findJsonDepthError, findJsonSyntaxError } from '#machines/control-plane/kube-apiserver/http/json-error'
 import {
   formatStatusError,
   INVALID_CA_BUNDLE_ERROR,

@@ -3,7 +3,6 @@
  * the process does. The process keeps its `role/host` address, so replicas on one node share it.
  */
 import { setup } from 'xstate'
-import type { HostUnitInput, UnitProcessEvent, UnitProtocol } from '#protocol/host'
 import {
   type CallId,
   contextFromInput,
@@ -15,7 +14,8 @@ import {
   type StreamClosedEvent,
   spawnFromSpec,
   stop,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { HostUnitInput, UnitProcessEvent, UnitProtocol } from '#protocol/host'
 
 interface Context extends HostUnitInput {
   /** The streams of the attached containers. */

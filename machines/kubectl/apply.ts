@@ -1,6 +1,7 @@
 /** `kubectl apply`: gets each object in turn, then creates or patches it. */
 
 import { setup } from 'xstate'
+import { type CallLostEvent, call, contextFromInput, createActionHelpers, type Effects } from '#actor-model/contract'
 import { convertToRequestedVersion } from '#api/conversion/index'
 import {
   buildCreateRequest,
@@ -16,7 +17,6 @@ import { getPlaceholderReason } from '#manifests/placeholders'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApplyFlow, KubectlInput, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import { type CallLostEvent, call, contextFromInput, createActionHelpers, type Effects } from '#runtime/actor/contract'
 import {
   computeApplyPatch,
   getBuiltInResourceInfo,

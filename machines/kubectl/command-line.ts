@@ -1,8 +1,9 @@
 /** Parses the arguments of kubectl as cobra and pflag do, against the table of verbs. */
+
+import { findSimilarName, UsageError } from '#actor-model/contract'
 import { parseInt64 } from '#api/selectors/requirement'
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseDuration } from '#base/time/duration'
-import { findSimilarName, UsageError } from '#runtime/actor/contract'
 import { FLAGS, type Flag, type FlagName, type Flags, formatFlagName, GLOBAL_FLAGS } from './flags.ts'
 import type { Invocation } from './session.ts'
 import type { Verb } from './verb.ts'

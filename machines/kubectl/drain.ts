@@ -1,9 +1,5 @@
 /** The flow of `kubectl drain` for one cordoned node: evicts its pods, and waits until they are gone. */
 import { setup } from 'xstate'
-import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
-import type { ApiResponse } from '#protocol/api'
-import type { DrainFlow, KubectlInput } from '#protocol/kubectl'
-import type { Pod } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
@@ -11,7 +7,11 @@ import {
   contextFromInput,
   createActionHelpers,
   getMonotonicTime,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
+import type { ApiResponse } from '#protocol/api'
+import type { DrainFlow, KubectlInput } from '#protocol/kubectl'
+import type { Pod } from '#protocol/objects'
 import {
   buildEvictionRequest,
   buildPodListRequest,

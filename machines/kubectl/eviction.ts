@@ -1,12 +1,12 @@
 /** The decisions and requests of `kubectl drain` (kubectl/pkg/drain). */
 
+import { groupBy } from '#actor-model/base/collections'
 import { parseTime } from '#base/time/time'
 import { getControllerOf } from '#client/controller/owner-references'
 import { describeEviction } from '#client/requests'
 import type { DrainFlow, KubectlFailure } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
-import { groupBy } from '#runtime/base/collections'
 import { toCommandFailure } from './output.ts'
 import type { Request } from './session.ts'
 

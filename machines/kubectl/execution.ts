@@ -3,10 +3,10 @@
  * cache: a fork that finds it taken runs the verb again from the start.
  */
 
+import { getMonotonicTime, type HostClock } from '#actor-model/contract'
 import type { Features } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
 import type { KubectlCommandLine, KubectlInput, KubectlOutput } from '#protocol/kubectl'
-import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import { parseCommandLine } from './command-line.ts'
 import { formatObject } from './formats.ts'
 import { CommandError, type Reply, Session, type Step, type Steps } from './session.ts'

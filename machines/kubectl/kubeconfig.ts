@@ -2,8 +2,9 @@
  * The namespace of kubectl's context. Each change is a note of the actor system, so it outlives its command, and forks,
  * snapshots, rewinds and replays all have the value of their own moment.
  */
-import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import type { RecordDiagnosticNoteEffect } from '#actor-model/contract'
 
 const TOPIC = 'kubeconfig'
 

@@ -1,6 +1,17 @@
 /** A kubectl command line: sends the requests that its verb builds, and runs the flows that the verb asks for. */
 
 import { setup } from 'xstate'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  contextFromInput,
+  createActionHelpers,
+  type EventDeliveryMetadata,
+  openStream,
+  type StreamEndedEvent,
+  spawn,
+} from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import { isConflict, isNotFound, isUnavailable } from '#client/errors'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
@@ -15,17 +26,6 @@ import {
   type KubectlOutput,
   type KubectlRetry,
 } from '#protocol/kubectl'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  contextFromInput,
-  createActionHelpers,
-  type EventDeliveryMetadata,
-  openStream,
-  type StreamEndedEvent,
-  spawn,
-} from '#runtime/actor/contract'
 import { computeProgress, type Progress } from './execution.ts'
 import { saveNamespace } from './kubeconfig.ts'
 import {

@@ -1,9 +1,9 @@
 /** Output, exit codes and errors shared by all kubectl commands. */
 
+import { type CallLostEvent, type SendEffect, type StreamEndedEvent, send } from '#actor-model/contract'
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { ApiResponse, Status } from '#protocol/api'
 import type { KubectlFailure, KubectlInput, KubectlOutput, WarnedObject } from '#protocol/kubectl'
-import { type CallLostEvent, type SendEffect, type StreamEndedEvent, send } from '#runtime/actor/contract'
 
 /** A kubectl command's input and what it has printed so far. */
 export interface KubectlContext<Command extends KubectlInput['command']> extends KubectlInput<Command> {

@@ -1,13 +1,13 @@
 /** Finds the Secret data that a command sends. The server may never store it, and still quote it in an error. */
 
 import { distance } from 'fastest-levenshtein'
+import { tryCall } from '#actor-model/base/try-call'
 import { isObjectLike, isRecord } from '#base/collections/records'
 import { isCredentialName } from '#base/credentials'
 import { isJson } from '#base/encoding/json'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
 import type { KubectlCommand, KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import { tryCall } from '#runtime/base/try-call'
 import { CommandLineError, parseCommandLine } from './command-line.ts'
 import { FLAGS, type Flag, type FlagName } from './flags.ts'
 import { type Invocation, isInlineContent } from './session.ts'

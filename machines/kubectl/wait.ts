@@ -1,10 +1,5 @@
 /** Watches one object until a condition holds: the wait of `kubectl wait`, `rollout status` and `delete`. */
 import { setup } from 'xstate'
-import { isUnavailable } from '#client/errors'
-import { buildListRequest, buildWatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
-import type { ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
-import type { KubectlInput, KubectlTarget, WaitFlow } from '#protocol/kubectl'
-import type { ApiObject } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
@@ -13,7 +8,12 @@ import {
   createActionHelpers,
   openStream,
   type StreamEndedEvent,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { isUnavailable } from '#client/errors'
+import { buildListRequest, buildWatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
+import type { ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
+import type { KubectlInput, KubectlTarget, WaitFlow } from '#protocol/kubectl'
+import type { ApiObject } from '#protocol/objects'
 import { appendFailure, appendOutputLine, type KubectlContext, NO_OUTPUT, reportExit, toApiFailure } from './output.ts'
 import { evaluateKubectlWait, type KubectlWaitStatus } from './wait-condition.ts'
 

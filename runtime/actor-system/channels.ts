@@ -6,7 +6,7 @@ import type {
   CloseChannelEffect,
   OpenStreamEffect,
   PushToStreamEffect,
-} from '../actor/contract.ts'
+} from '#actor-model/contract'
 import type { OpenChannel } from './channel-table.ts'
 import { enqueueMessage, getProcessAddress, sendRuntimeEvent } from './scheduling.ts'
 import type { ActorRecord, ActorSystemState, DisconnectNotice } from './state.ts'

@@ -3,7 +3,7 @@
  * does (see faults.ts). A request that needs a new connection fails at its connect timeout. It was never sent, so it is
  * reported as `refused` with a `timeout`, and does not arrive after the outage.
  */
-import type { Address } from '../actor/contract.ts'
+import type { Address } from '#actor-model/contract'
 import type { OpenChannel } from './channel-table.ts'
 import { createChannelLostEvent } from './channels.ts'
 import type { EventQueueItem } from './queue-item.ts'

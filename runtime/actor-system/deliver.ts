@@ -1,9 +1,8 @@
 /** Decides what happens to a queue item when it is due: delivery, deferral or loss. */
 
 import type { EventObject } from 'xstate'
-import type { RefusalTracking } from '../actor/contract.ts'
-import { type Address, getAddressHost } from '../actor/contract.ts'
-import { syncDiskUpTo } from '../actor/disk.ts'
+import type { RefusalTracking } from '#actor-model/contract'
+import { type Address, getAddressHost } from '#actor-model/contract'
 import type { ChannelTable, OpenChannel } from './channel-table.ts'
 import { adjustInboundChannelCount, closeExternalChannel, failChannel, failExternalChannel } from './channels.ts'
 import {
@@ -13,6 +12,7 @@ import {
   scheduleConnectTimeout,
   TLS_HANDSHAKE_TIMEOUT_MS,
 } from './connection-timeouts.ts'
+import { syncDiskUpTo } from './disk.ts'
 import { handleConnectionTimeout, hasPartitionTimedOut } from './faults.ts'
 import { reportLostMessage } from './lost-messages.ts'
 import { isLostToConnectionReset, toHostPairKey } from './network.ts'

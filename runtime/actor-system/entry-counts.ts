@@ -1,16 +1,16 @@
 /** Counts how often actors enter their states, for `ActorHandle.countEntries`. No machine can read the counts. */
 
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode } from 'xstate'
-import type { Address } from '../actor/contract.ts'
-import { SortedMap } from '../base/sorted-map.ts'
-import type { CompiledSnapshot } from '../engines/compile/compile.ts'
-import { type ActiveStates, computeInitialMicrostep, computeMicrostep } from '../engines/compile/microstep.ts'
-import type { ActorSnapshot } from '../engines/logic.ts'
-import { isXStateSnapshot } from '../engines/xstate/snapshot.ts'
-import { formatStatePath } from '../statechart/coverage.ts'
-import type { TakenMicrostep } from '../statechart/taken-microstep.ts'
-import { getActiveStates } from '../statechart/xstate-internals.ts'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import type { Address } from '#actor-model/contract'
+import type { CompiledSnapshot } from './engines/compile/compile.ts'
+import { type ActiveStates, computeInitialMicrostep, computeMicrostep } from './engines/compile/microstep.ts'
+import type { ActorSnapshot } from './engines/logic.ts'
+import { isXStateSnapshot } from './engines/xstate/snapshot.ts'
 import type { ActorSystemState, EntryCount } from './state.ts'
+import { formatStatePath } from './statechart/coverage.ts'
+import type { TakenMicrostep } from './statechart/taken-microstep.ts'
+import { getActiveStates } from './statechart/xstate-internals.ts'
 import type { StepInput } from './step-cache.ts'
 
 const NEVER_ENTERED: EntryCount = { count: 0, unseenCount: 0, lastAtMs: -Infinity }

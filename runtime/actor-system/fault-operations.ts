@@ -1,6 +1,6 @@
 /** What a `FaultScheduler` may do to its actor system besides `operate`. None of it is recorded. */
 import type { EventObject } from 'xstate'
-import type { Address, Effect } from '../actor/contract.ts'
+import type { Address, Effect } from '#actor-model/contract'
 import type { ActorSystem, EventQueueItem } from './actor-system.ts'
 import { applyEffect } from './apply-effects.ts'
 import { createLocalQueueItem } from './scheduling.ts'

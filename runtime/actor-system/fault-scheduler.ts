@@ -1,4 +1,4 @@
-/** The interface through which a schedule of faults takes part in a run. `machines/simulator/faults` implements it. */
+/** The interface through which a schedule of faults takes part in a run. `runtime/faults` implements it. */
 import type { EventObject } from 'xstate'
 import type { EventQueueItem } from './queue-item.ts'
 

@@ -1,5 +1,5 @@
 /** Lets actors add hosts, although only the code that has built the system knows what a host runs. */
-import type { HostsAddedEvent } from '../actor/contract.ts'
+import type { HostsAddedEvent } from '#actor-model/contract'
 import { createLocalQueueItem } from './scheduling.ts'
 import type { ActorSystemState, HostOrder } from './state.ts'
 

@@ -1,5 +1,5 @@
 /** Tells an actor that a message with `ifLost` will never arrive. */
-import { getAddressHost, type LossTracking, type MessageLostEvent } from '../actor/contract.ts'
+import { getAddressHost, type LossTracking, type MessageLostEvent } from '#actor-model/contract'
 import type { EventQueueItem } from './queue-item.ts'
 import { enqueueDisconnectNotice } from './scheduling.ts'
 import type { ActorSystemState } from './state.ts'

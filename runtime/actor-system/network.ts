@@ -3,7 +3,7 @@
  * message that hits a partition is held until the partition heals, or lost if the connection times out.
  */
 
-import { type Address, getAddressHost, mixHashes } from '../actor/contract.ts'
+import { type Address, getAddressHost, mixHashes } from '#actor-model/contract'
 import type { EventQueueItem } from './queue-item.ts'
 
 /** One-way network latencies within a host (`loopback`) and between hosts (`lan`). */

@@ -1,10 +1,10 @@
 /** Finds the promise, callback and observable actors that a test can settle. */
 
-import type { Address } from '../actor/contract.ts'
-import { isXStateSnapshot } from '../engines/xstate/snapshot.ts'
-import { StubLogic } from '../engines/xstate/stub.ts'
-import type { AsyncActorKind } from '../statechart/xstate-internals.ts'
+import type { Address } from '#actor-model/contract'
 import type { ActorSystem } from './actor-system.ts'
+import { isXStateSnapshot } from './engines/xstate/snapshot.ts'
+import { StubLogic } from './engines/xstate/stub.ts'
+import type { AsyncActorKind } from './statechart/xstate-internals.ts'
 
 /** A promise, callback or observable actor that has started and not yet finished. */
 export interface PendingActor {

@@ -2,8 +2,8 @@
  * Copies what a test receives from actors whose steps other runs share. Their contexts and messages are not frozen,
  * because that would slow every step, so an edit would otherwise reach those runs.
  */
-import { isPlainData } from '../base/plain-data.ts'
-import type { ActorSnapshot } from '../engines/logic.ts'
+import { isPlainData } from '#actor-model/base/plain-data'
+import type { ActorSnapshot } from './engines/logic.ts'
 import type { StepCache } from './step-cache.ts'
 
 export class PrivateCopies {

@@ -1,6 +1,7 @@
 /** Keeps the messages of `sendRetained`, and delivers them to each incarnation of their receiver. */
-import type { Address, SendEffect } from '../actor/contract.ts'
-import { SortedMap } from '../base/sorted-map.ts'
+
+import { SortedMap } from '#actor-model/base/sorted-map'
+import type { Address, SendEffect } from '#actor-model/contract'
 import { createLocalQueueItem } from './scheduling.ts'
 import type { ActorSystemState, RetainedMessage } from './state.ts'
 

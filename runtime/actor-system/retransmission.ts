@@ -3,7 +3,7 @@
  * healing, until the sender next retransmits. See docs/decisions/0054-connections-back-off.md.
  */
 
-import { getNextRetransmissionMs, MIN_RETRANSMISSION_TIMEOUT_MS, SYN_TIMEOUT_MS } from '../actor/tcp.ts'
+import { getNextRetransmissionMs, MIN_RETRANSMISSION_TIMEOUT_MS, SYN_TIMEOUT_MS } from '#actor-model/tcp'
 import { getProcessStartSeq, needsNewConnection, PING_TIMEOUT_MS, READ_IDLE_TIMEOUT_MS } from './connection-timeouts.ts'
 import { type NetworkState, reverseLinkKey, type StalledLink, toHostPairKey } from './network.ts'
 import type { EventQueueItem } from './queue-item.ts'

@@ -2,16 +2,16 @@
 import type { Observable, SchedulerAction, SchedulerLike, Subscriber, TeardownLogic } from 'rxjs'
 // The package root would add 200 modules to every start-up.
 import { Subscription } from 'rxjs/internal/Subscription'
-import { WrappedObservable, withSynchronousErrors } from '../base/observable.ts'
-import { UsageError } from '../base/options/usage-error.ts'
+import { WrappedObservable, withSynchronousErrors } from '#actor-model/base/observable'
+import { UsageError } from '#actor-model/options/usage-error'
+import type { ActorSystem } from './actor-system.ts'
 import {
   allowTimersOfAsyncCallbacks,
   findClockScope,
   type ScriptClock,
   withRealClock,
   withScriptClock,
-} from '../engines/xstate/script-clock.ts'
-import type { ActorSystem } from './actor-system.ts'
+} from './engines/xstate/script-clock.ts'
 
 /** Work that repeats without a delay, such as `interval(0)`, would stop the clock. Node.js has the same minimum. */
 const REPEAT_DELAY_MS = 1

@@ -3,13 +3,13 @@
  * its process. The record is a part of the host, so it outlives both in a power cut.
  * See docs/decisions/0079-spawned-actors-are-supervised.md.
  */
-import { type ActorSpec, type Address, getAddressHost } from '../actor/contract.ts'
-import type { ActorSnapshot } from '../engines/logic.ts'
-import type { XStateActorSnapshot } from '../engines/xstate/snapshot.ts'
-import { formatStateValue } from '../statechart/state-value.ts'
+import { type ActorSpec, type Address, getAddressHost } from '#actor-model/contract'
+import type { ActorSnapshot } from './engines/logic.ts'
+import type { XStateActorSnapshot } from './engines/xstate/snapshot.ts'
 import { terminateActor } from './lifecycle.ts'
 import { TEST_ADDRESS } from './scheduling.ts'
 import type { ActorSystemState, HostState, Supervision } from './state.ts'
+import { formatStateValue } from './statechart/state-value.ts'
 
 export const findSupervision = ({ hosts }: ActorSystemState, process: Address): Supervision | undefined =>
   hosts.get(getAddressHost(process))?.supervised?.get(process)

@@ -1,6 +1,6 @@
 /** Draws a tree of actors as one picture: the flow of its main machine, and a box for each other machine. */
 
-import { groupToMap } from '../base/collections.ts'
+import { groupToMap } from '#actor-model/base/collections'
 import { type Figure, getSlideScale, MAX_FIGURE_SIZE } from './slides.ts'
 import { layoutFlow } from './statechart/flow.ts'
 import type { StatechartLayout } from './statechart/layout.ts'

@@ -1,4 +1,4 @@
-import { UsageError } from '../base/options/usage-error.ts'
+import { UsageError } from '#actor-model/options/usage-error'
 
 /** A diagram was requested with an invalid option, such as a state that the machine does not have. */
 export class DiagramOptionsError extends UsageError {

@@ -5,7 +5,7 @@ import { renderCliReference } from '#cli/dev/generate/cli-reference'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from '#cli/dev/generate/config-schema'
 import { toExportName } from '#cli/dev/generate/machine-exports'
 import { builtInMachines } from '#machines/catalogue'
-import * as entryPoint from '#machines/machines'
+import * as entryPoint from '#runtime/public-api/machines'
 import { RUN_UPDATE } from '#test/support/update'
 import tsconfig from '../../tsconfig.json' with { type: 'json' }
 

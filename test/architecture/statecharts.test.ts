@@ -1,9 +1,9 @@
 import { basename, dirname } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { machineCatalog } from '#machines/catalogue'
-import { compileMachine } from '#runtime/engines/compile/compile'
-import { lintMachine } from '#runtime/engines/lint'
-import { listStateNodes } from '#runtime/statechart/coverage'
+import { compileMachine } from '#runtime/actor-system/engines/compile/compile'
+import { lintMachine } from '#runtime/actor-system/engines/lint'
+import { listStateNodes } from '#runtime/actor-system/statechart/coverage'
 import { listFiles, readText } from '#test/support/repository-files'
 
 const coverageTests = listFiles('test/unit')

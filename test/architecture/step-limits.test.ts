@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { createSimulation } from '#runtime/index'
+import { createSimulation } from '#runtime/public-api/runtime'
 import { RAISED_STEP_LIMITS } from '#test/support/raised-step-limits'
 import { DEFAULT_STEP_LIMIT, requireStepLimit } from '#test/support/step-limits'
 

@@ -6,8 +6,8 @@ const COMPARES = /\.toMatch(?:File|Inline)?Snapshot\(|\bexpect(?:Quotation|Pictu
 const TAG = /\btags: 'update'/
 /** These test the comparisons themselves, or how the CLI treats them. */
 const EXCEPTIONS = [
-  'test/integration/cli/test-files/test-file.test.ts',
-  'test/unit/cli/runs/scenario-body.test.ts',
+  'test/integration/cli/testing/test-files/test-file.test.ts',
+  'test/unit/cli/testing/runs/scenario-body.test.ts',
   'test/unit/support/quotations/expect.test.ts',
 ]
 

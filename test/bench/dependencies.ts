@@ -1,5 +1,5 @@
 /** The cost of `dependsOn`. */
-import type { Cluster } from '#machines/index'
+import type { Cluster } from '#runtime/public-api/index'
 import { createService, deployServices } from '#test/support/services'
 
 /** Ten pods have a liveness probe that checks the database. */

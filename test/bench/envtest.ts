@@ -8,8 +8,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { availableParallelism, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
-import { writeEnvtestAssets } from '#cli/envtest/assets'
 import { parseWholeNumberFlag } from '#cli/input/options'
+import { writeEnvtestAssets } from '#cli/serve/envtest/assets'
 import { TestControlPlane } from '#test/support/envtest'
 
 const SEQUENTIAL_CREATES = 2_000

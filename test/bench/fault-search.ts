@@ -1,8 +1,8 @@
 /** The `faults-500` row: single-fault runs of the Website controller from docs/guides/your-own-controller.md. */
-import { type CustomObject, defineController, scenario } from '#machines/index'
-import { runTaskSync } from '#testing/engine/task'
-import { runSearchJob, type SearchJob } from '#testing/search/search'
-import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
+import { type CustomObject, defineController, scenario } from '#runtime/public-api/index'
+import { runTaskSync } from '#runtime/testing/engine/task'
+import { runSearchJob, type SearchJob } from '#runtime/testing/search/search'
+import { createSystematicStrategy } from '#runtime/testing/search/systematic/explore-faults'
 
 type Website = CustomObject<{ image: string; replicas: number }, { ready: boolean }>
 

@@ -1,9 +1,9 @@
 /** The rows that test an application of five services as a user would. Each returns milliseconds of CPU time. */
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { checkScenario, formatDiagnostics, runModel, runScenario, type Verdict } from '#machines/testing'
-import { scenario } from '#testing/scenario/scenario'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { checkScenario, formatDiagnostics, runModel, runScenario, type Verdict } from '#runtime/public-api/testing'
+import { scenario } from '#runtime/testing/scenario/scenario'
 import { createService } from '../support/services.ts'
 
 const SERVICES = ['web', 'api', 'cart', 'auth', 'search']

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Verdict } from '#testing/engine/verdict'
+import type { Verdict } from '#runtime/testing/engine/verdict'
 import { buildGoOperator, GO_OPERATOR_SOURCE } from '../support/go-operator.ts'
 import { runOrrery } from './manifest-check.ts'
 

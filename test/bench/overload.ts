@@ -7,9 +7,9 @@ import { once } from 'node:events'
 import { get } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
 import type { ImageBehaviour } from '#api/meta/image-behaviour'
-import { loadProgram } from '#cli/library/node'
-import { createCluster } from '#cluster/create'
-import { addLatency, EMPTY_HISTOGRAM, summarizeLatency, type TrafficLatency } from '#node/workload/network/latency'
+import { loadProgram } from '#cli/public-api/node'
+import { addLatency, EMPTY_HISTOGRAM, summarizeLatency, type TrafficLatency } from '#machines/container/network/latency'
+import { createCluster } from '#runtime/cluster/create'
 
 const CPU_MS = 50
 const SECONDS = 8

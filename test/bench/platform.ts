@@ -1,6 +1,6 @@
 /** The `platform-60` row: a cluster with many applications, whose cost per step grows with its Services and nodes. */
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 
 const APPLICATIONS_PER_NODE = 2.5
 

@@ -1,9 +1,9 @@
 /** The `pod-faults-100` row: random faults in and around the pods of the example shop. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { scenario } from '#testing/scenario/scenario'
-import { checkScenario } from '#testing/search/seeds'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { scenario } from '#runtime/testing/scenario/scenario'
+import { checkScenario } from '#runtime/testing/search/seeds'
 
 const SHOP = 'docs/examples/shop'
 

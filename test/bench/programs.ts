@@ -1,11 +1,11 @@
 /** The `program-…` rows: the Express service of the shutdown example. Each returns milliseconds of CPU time. */
 import { readFileSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
-import { loadProgram } from '#cli/library/node'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { scenario } from '#testing/scenario/scenario'
-import { checkScenario } from '#testing/search/seeds'
+import { loadProgram } from '#cli/public-api/node'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { scenario } from '#runtime/testing/scenario/scenario'
+import { checkScenario } from '#runtime/testing/search/seeds'
 
 const EXAMPLE = 'docs/examples/programs/shutdown'
 

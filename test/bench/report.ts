@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { renderReportPage } from '#cli/inspector/page'
 import { traceCluster } from '#cli/inspector/report'
 import { resetFilter } from '#cli/output/filter'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { median } from './median.ts'
 
 const VALUE_COUNTS = [0, 200]

@@ -1,8 +1,8 @@
 /** A model with cycles, for the rows with random paths. It imports only types, so it can run on the build too. */
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import type { ModelTest } from '#machines/testing'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { ModelTest } from '#runtime/public-api/testing'
 
 const machine = createMachine({
   id: 'rollout',

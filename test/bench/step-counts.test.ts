@@ -5,12 +5,12 @@
  */
 
 import { expect, test } from 'vitest'
-import { checkManifests } from '#check/check-manifests'
-import { bootedClusters, createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import { bootedClusters, createCluster } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
+import { checkManifests } from '#runtime/manifest-check/check-manifests'
+import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { SHOP_MANIFESTS } from '#test/integration/determinism/digest'
 import { countComputedSteps } from '#test/support/step-count'
-import { runScenario, scenario } from '#testing/scenario/scenario'
 import { createCallChain, createDependentProbes, sendThroughChain } from './dependencies.ts'
 import { measureFaultRuns } from './fault-search.ts'
 import { measureWarmScenarios } from './five-services.ts'

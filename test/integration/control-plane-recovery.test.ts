@@ -1,7 +1,7 @@
 /** How long the control plane takes to notice a fault, and to recover from it. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import { createCluster } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { sampleRows } from '#test/support/soak'
 
 const SEEDS = [1, 2, 3, 4, 5]

@@ -1,7 +1,7 @@
 /** Timers that upstream's controllers set regardless of errors fire before a long retry backoff ends. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import type { DaemonSet } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 
 const base = createCluster({ nodes: 3 })
 

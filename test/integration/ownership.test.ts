@@ -1,8 +1,8 @@
 /** Which changes wake a controller, and which objects it takes for owners. */
 import { expect, test } from 'vitest'
 import { newControllerRef } from '#client/controller/owner-references'
-import { createCluster } from '#cluster/create'
 import type { ApiObject, Pod } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 
 const base = createCluster({
   nodes: 2,

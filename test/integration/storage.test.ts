@@ -1,8 +1,6 @@
 /** Persistent volumes in whole clusters: provisioning, attaching, data, node loss and expansion. */
 import { describe, expect, test } from 'vitest'
 import { VOLUME_ATTACHMENTS } from '#api/storage/attachment'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import type {
   ApiObject,
   Event,
@@ -11,6 +9,8 @@ import type {
   Pod,
   VolumeAttachment,
 } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 
 const object = (apiVersion: string, kind: string, name: string, fields: object): ApiObject => ({
   apiVersion,

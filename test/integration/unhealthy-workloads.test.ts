@@ -1,7 +1,7 @@
 /** What controllers do about unready, failed and finished pods. The expected values are those of a real 1.34.3. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import { type EndpointSlice, isTerminating, type Job, type Pod } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 
 const base = createCluster({ nodes: 2, kubernetesVersion: '1.34' })
 const CONTAINER = `name: c, image: 'busybox:1.36',

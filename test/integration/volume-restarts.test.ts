@@ -1,7 +1,7 @@
 /** What each kind of volume keeps under each kind of restart. One pod mounts them all. */
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 
 const CLAIM = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
 const WRITABLE = {

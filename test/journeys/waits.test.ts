@@ -1,8 +1,8 @@
 /** Both implementations of a wait must fail what is false, late or brief. */
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { createCluster, scenario } from '#machines/index'
-import { runModel, runScenario } from '#machines/testing'
+import { createCluster, scenario } from '#runtime/public-api/index'
+import { runModel, runScenario } from '#runtime/public-api/testing'
 
 const WAIT = { within: '10s', stableFor: '5s' } as const
 const machine = createMachine({ initial: 'only', states: { only: {} } })

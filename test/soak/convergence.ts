@@ -1,6 +1,6 @@
 /** Runs the convergence test of every controller, with each fault injected at every step. */
 
-import { type Counterexample, formatDiagnostics } from '#machines/testing'
+import { type Counterexample, formatDiagnostics } from '#runtime/public-api/testing'
 import { checkConvergence } from '#test/support/convergence/check-convergence'
 import { getConvergenceTest } from '../integration/convergence/fixtures.ts'
 import { isKnownFailure } from '../integration/convergence/known-failures.ts'

@@ -4,8 +4,8 @@ import {
   jobLifecycleMachine,
   nodeLifecycleMachine,
   podLifecycleMachine,
-} from '#inspection/lifecycle/machines'
-import { scenario } from '#testing/scenario/scenario'
+} from '#runtime/inspection/lifecycle/machines'
+import { scenario } from '#runtime/testing/scenario/scenario'
 
 const createJob = (name: string, image: string, spec = '') => `
 apiVersion: batch/v1

@@ -1,7 +1,7 @@
-/** Traverses the model of every built-in machine. If one lacks a state, extend machines/simulator/testing/graph/runs. */
+/** Traverses the model of every built-in machine. If one lacks a state, extend runtime/testing/graph/runs. */
 
 import type { AnyStateMachine } from 'xstate'
-import { createMachineModel } from '#machines/testing'
+import { createMachineModel } from '#runtime/public-api/testing'
 import { assertBuiltInModel } from '../support/built-in-model.ts'
 import type { SoakTotals } from './outcome.ts'
 

@@ -1,6 +1,7 @@
 /** Applies every rule of the picture oracle to the generated scenarios of the part `causes`, followed by random edits. */
-import type { Cluster } from '#cluster/cluster'
-import { deriveRandom } from '#runtime/actor/contract'
+
+import { deriveRandom } from '#actor-model/contract'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { generateStory } from '../integration/explanations/generated-causes.ts'
 import { findWrongPictures } from '../support/picture-oracle/rules.ts'
 import type { SoakTotals } from './outcome.ts'

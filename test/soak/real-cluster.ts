@@ -3,7 +3,7 @@ import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Verdict } from '#machines/testing'
+import type { Verdict } from '#runtime/public-api/testing'
 import {
   type Agreement,
   compareOutcomes,

@@ -1,7 +1,7 @@
 /** Runs correct applications under random faults. Each failure is shrunk, and the other seeds still run. */
 import { inspect } from 'node:util'
+import { runSearch } from '#runtime/testing/search/search'
 import { planRecoveryRun } from '#test/support/recovery/plan'
-import { runSearch } from '#testing/search/search'
 import { type SoakTotals, ThrottledLogger } from './outcome.ts'
 import { formatSearch } from './scenarios.ts'
 

@@ -2,8 +2,8 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { enableHelm } from '#cli/helm/program'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { countStateValues, listGrowingParts } from './state-size.ts'
 
 /** The parts that may grow. docs/decisions/0063-caches-are-bounded-by-bytes.md gives the reason for each. */

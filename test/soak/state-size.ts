@@ -1,6 +1,7 @@
 /** Measures the state of an actor system in parts, so that a small leak does not hide behind a large, varying part. */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { ActorSystemState } from '#runtime/actor-system/state'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 type CountsByPart = ReadonlyMap<string, number>
 

@@ -14,7 +14,7 @@ import {
   spawnChild,
   stopChild,
 } from 'xstate'
-import { deriveRandom } from '#runtime/base/random'
+import { deriveRandom } from '#actor-model/base/random'
 
 const EVENT_TYPES = ['a', 'b', 'c']
 const STATES = ['first', 'second', 'third']

@@ -1,7 +1,7 @@
 /** A cluster whose pool grows and shrinks within a minute or two, for tests of explanations and pictures. */
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 
 const AUTOSCALED = {
   cloud: 'aws',

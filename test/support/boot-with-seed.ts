@@ -1,7 +1,7 @@
-import type { Cluster } from '#cluster/cluster'
-import { createCluster, createNodesReadyCondition, waitForApiServer } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
-import { listFakeNodeNames, listWorkerHosts } from '#cluster-core/topology/topology'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster, createNodesReadyCondition, waitForApiServer } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
+import { listFakeNodeNames, listWorkerHosts } from '#runtime/cluster-state/topology/topology'
 
 /** Like `createCluster`, but the seed also varies the boot, and with it the leaders and the phases of timers. */
 export function bootWithSeed(options: ClusterOptions): Cluster {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { AnyStateMachine } from 'xstate'
-import type { MachineModel } from '#machines/testing'
+import type { MachineModel } from '#runtime/public-api/testing'
 import { assertPathsReplay } from './model-paths.ts'
 
 /** The volume expander has the statechart that all simple reconcilers share, but only ever records an Event. */
@@ -10,7 +10,7 @@ const UNREACHABLE_STATES: Readonly<Record<string, readonly string[]>> = { 'expan
 export function assertStatesReached({ logic, coverage, unreachedReasons }: MachineModel<AnyStateMachine>): void {
   const message =
     `The model of ${logic.id} does not reach these states: ${JSON.stringify(unreachedReasons)}. ` +
-    'Extend the sample runs in machines/simulator/testing/graph/runs, or correct UNREACHABLE_STATES in ' +
+    'Extend the sample runs in runtime/testing/graph/runs, or correct UNREACHABLE_STATES in ' +
     'test/support/built-in-model.ts.'
   assert.deepEqual(coverage.states.unreached, UNREACHABLE_STATES[logic.id] ?? [], message)
 }

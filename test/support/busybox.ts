@@ -4,6 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs
 import { hostname, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { DIRECTORY_ENTRY, emptyFileSystem } from '#machines/container/files'
+import type { NetworkRequest, RequestResult } from '#machines/container/network/types'
 import {
   completeNetworkRequest,
   connectToShellPort,
@@ -13,9 +15,7 @@ import {
   type ShellState,
   startExecProcess,
   startShell,
-} from '#node/shell/shell'
-import { DIRECTORY_ENTRY, emptyFileSystem } from '#node/workload/files'
-import type { NetworkRequest, RequestResult } from '#node/workload/network/types'
+} from '#machines/container/shell/shell'
 import { createLauncher } from './launcher.ts'
 import { skipOnWindows, skipUnlessInstalled } from './prerequisites.ts'
 

@@ -1,5 +1,5 @@
 /** Causal analysis: finds the chain of deliveries that led to a given delivery. */
-import type { Address } from '#runtime/actor/contract'
+import type { Address } from '#actor-model/contract'
 import type { TraceRecord } from '#runtime/actor-system/trace'
 
 /**

@@ -1,5 +1,5 @@
 /** The commands of the `bridge` plugin that the recordings contain, but that no simulated runtime sends. */
-import type { CniAddResult, CniAttachments, CniNetworkConfig } from '#node/cni/bridge'
+import type { CniAddResult, CniAttachments, CniNetworkConfig } from '#machines/node/cni/bridge'
 
 const CONTAINER_INTERFACE = 'eth0'
 

@@ -1,5 +1,5 @@
 /** A scenario that creates a CRD and one custom resource, then deletes the CRD. */
-import type { Cluster } from '#machines/index'
+import type { Cluster } from '#runtime/public-api/index'
 
 const LIGHTHOUSES = `
 apiVersion: apiextensions.k8s.io/v1

@@ -1,5 +1,5 @@
 /** A scenario that creates and deletes a Pod with a generic ephemeral volume. */
-import type { Cluster } from '#machines/index'
+import type { Cluster } from '#runtime/public-api/index'
 
 const POD_MANIFEST = `
 apiVersion: v1

@@ -12,15 +12,19 @@ import {
   type Effect,
   type EmittedEffects,
   type EventDeliveryMetadata,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
 import {
   type CompiledMachine,
   type CompiledSnapshot,
   type CompiledStepResult,
   compileMachine,
-} from '#runtime/engines/compile/compile'
-import { startInterpretedMachine, stepInterpretedMachine, type TransitionListener } from '#runtime/engines/interpreter'
-import { listStateNodes } from '#runtime/statechart/coverage'
+} from '#runtime/actor-system/engines/compile/compile'
+import {
+  startInterpretedMachine,
+  stepInterpretedMachine,
+  type TransitionListener,
+} from '#runtime/actor-system/engines/interpreter'
+import { listStateNodes } from '#runtime/actor-system/statechart/coverage'
 import { type CoverageReport, MachineCoverage } from './machine-coverage.ts'
 
 export interface MachineSamples {

@@ -1,5 +1,5 @@
 /** A scenario with kwok fake nodes: deploys and scales a workload, crashes kwok, and deletes the workload. */
-import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
+import { type Cluster, type ClusterOptions, createCluster } from '#runtime/public-api/index'
 
 /** Runs the scenario. `onCreate` receives the cluster before virtual time advances. */
 export function runKwokScenario(options: ClusterOptions, onCreate: (cluster: Cluster) => void): Cluster {

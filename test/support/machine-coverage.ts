@@ -1,6 +1,11 @@
 /** Measures which states and transitions of a machine a test has exercised. */
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, StateValue } from 'xstate'
-import { formatStatePath, listStateNodes, listTransitions, type TransitionInfo } from '#runtime/statechart/coverage'
+import {
+  formatStatePath,
+  listStateNodes,
+  listTransitions,
+  type TransitionInfo,
+} from '#runtime/actor-system/statechart/coverage'
 
 type Transition = NonNullable<AnyStateNode['always']>[number]
 

@@ -5,15 +5,15 @@
 
 import { expect, test } from 'vitest'
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
-import { resolveFeatures } from '#api/versions/features'
 import {
   currentEventDeliveryMetadata,
   type Effect,
   type EventDeliveryMetadata,
   hashString,
-} from '#runtime/actor/contract'
-import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/engines/interpreter'
-import { formatStateValue } from '#runtime/statechart/state-value'
+} from '#actor-model/contract'
+import { resolveFeatures } from '#api/versions/features'
+import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/actor-system/engines/interpreter'
+import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
 import { RECORDED_RELEASE } from '#test/reference/recorded-release'
 import { MachineCoverage } from './machine-coverage.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { getShortestPaths } from '@xstate/graph'
 import type { AnyStateMachine } from 'xstate'
-import type { MachineModel } from '#machines/testing'
+import type { MachineModel } from '#runtime/public-api/testing'
 
 /** Checks that the paths from `@xstate/graph` replay on the unmodified machine and cover what the model reports. */
 export function assertPathsReplay({

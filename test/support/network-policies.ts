@@ -1,7 +1,8 @@
 /** Builders for NetworkPolicies and for the tables from which nodes evaluate them. */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { NetworkPolicyObject, NetworkPolicyTable } from '#protocol/cni'
 import { type ApiObject, type networking, objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 const NAME_LABEL = 'kubernetes.io/metadata.name'
 

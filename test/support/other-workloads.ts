@@ -1,5 +1,5 @@
 /** Workloads that give work to the controllers which the shop example does not use. */
-import type { Cluster } from '#cluster/cluster'
+import type { Cluster } from '#runtime/cluster/cluster'
 
 const REPLICATION_CONTROLLER = `
 apiVersion: v1

@@ -1,7 +1,7 @@
 /** The API of Kubernetes 1.32, from which most reference data was recorded. */
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
-import { toServedApi } from '#control-plane/kube-apiserver/served-resources'
+import { toServedApi } from '#machines/control-plane/kube-apiserver/served-resources'
 import { RECORDED_RELEASE } from '#test/reference/recorded-release'
 
 export const features = resolveFeatures(RECORDED_RELEASE)

@@ -1,5 +1,5 @@
 /** How `arguments.test.ts` describes a public call, and finds the calls that an object has. */
-import { tryCall } from '#runtime/base/try-call'
+import { tryCall } from '#actor-model/base/try-call'
 
 /** An argument of a valid call, and the mistakes that can be made in it. */
 class Parameter {

@@ -1,6 +1,6 @@
 /** Reads the data that an HTML report carries. */
 import { gunzipSync } from 'node:zlib'
-import type { TraceChunk } from '#inspection/trace/trace'
+import type { TraceChunk } from '#runtime/inspection/trace/trace'
 
 export function readPagePayload(page: string): string {
   const [, payload = ''] = /<script id="payload"[^>]*>([^<]*)/.exec(page) ?? []

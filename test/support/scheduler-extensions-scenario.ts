@@ -3,9 +3,9 @@
  * a Permit plugin that allows pods in pairs and rejects one.
  */
 import { setup } from 'xstate'
-import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
+import { createActionHelpers, initialContext, respond, send } from '#actor-model/contract'
 import type { ExtenderRequest, PermitRequest, PermitResponse } from '#protocol/extender'
-import { createActionHelpers, initialContext, respond, send } from '#runtime/actor/contract'
+import { type Cluster, type ClusterOptions, createCluster } from '#runtime/public-api/index'
 
 const schedulerConfiguration = {
   apiVersion: 'kubescheduler.config.k8s.io/v1',

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { compareStrings } from '#base/collections/compare'
 import { explainSchedulingFromFiles } from '#cli/commands/schedule'
-import type { NodeFitExplanation, SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
+import type { NodeFitExplanation, SchedulingExplanation } from '#machines/control-plane/kube-scheduler/explain'
 
 const EXAMPLE_FOLDER = 'docs/examples/decision'
 const PAGE_PATH = 'docs/reference/scheduling.md'

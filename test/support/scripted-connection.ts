@@ -1,7 +1,10 @@
 /** A `RealConnection` whose server is a script. It takes no real time. */
 import { getNewestApiProfile } from '#api/versions/profile'
-import type { AdminRequest } from '#cluster/commands/command-effects'
-import type { KubectlResult } from '#cluster/commands/kubectl-result'
+import type { ApiResponse } from '#protocol/api'
+import type { KubectlCommandLine } from '#protocol/kubectl'
+import type { ApiObject } from '#protocol/objects'
+import type { AdminRequest } from '#runtime/cluster/commands/command-effects'
+import type { KubectlResult } from '#runtime/cluster/commands/kubectl-result'
 import {
   type DiscoveredResource,
   RealClusterError,
@@ -9,10 +12,7 @@ import {
   type RealEvent,
   type ResourceReference,
   type TimedRealEvent,
-} from '#cluster/real-connection/connection'
-import type { ApiResponse } from '#protocol/api'
-import type { KubectlCommandLine } from '#protocol/kubectl'
-import type { ApiObject } from '#protocol/objects'
+} from '#runtime/cluster/real-connection/connection'
 
 const WIDGETS = {
   group: 'example.com',

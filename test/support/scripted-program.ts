@@ -1,7 +1,8 @@
 /** Programs that are written directly against the interface of the simulation, so that tests need no thread. */
+
+import { hashString } from '#actor-model/contract'
 import type { Program, ProgramEffect, ProgramInput, ProgramSystem } from '#protocol/program'
-import { hashString } from '#runtime/actor/contract'
-import { defineScriptedProgram } from '#testing/graph/runs/programs'
+import { defineScriptedProgram } from '#runtime/testing/graph/runs/programs'
 
 type Handler = (input: ProgramInput, system: ProgramSystem) => readonly ProgramEffect[]
 

@@ -1,5 +1,5 @@
 /** Small applications whose services call each other. */
-import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
+import { type Cluster, type ClusterOptions, createCluster } from '#runtime/public-api/index'
 
 interface ServiceOptions {
   readonly replicas?: number

@@ -6,12 +6,12 @@
  * are evaluated again.
  */
 
-import { hashString, mixHashes } from '#runtime/actor/contract'
+import { hashTwice, MachineData, toHex } from '#actor-model/base/fingerprint'
+import { hasPlainPrototype } from '#actor-model/base/plain-data'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { hashString, mixHashes } from '#actor-model/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import { hashTwice, MachineData, toHex } from '#runtime/base/fingerprint'
-import { hasPlainPrototype } from '#runtime/base/plain-data'
-import { SortedMap } from '#runtime/base/sorted-map'
-import { normalizeSystem } from '#runtime/simulation/explore/system-fingerprint'
+import { normalizeSystem } from '#runtime/actor-system/simulation/explore/system-fingerprint'
 
 /** Defines which values are normalized before state is fingerprinted. */
 export interface StateFingerprintRules {

@@ -1,7 +1,7 @@
 /** An online store of twelve services, for the inspector's map. */
-import { createCluster } from '#cluster/create'
-import { recordTrace } from '#inspection/recording/recorder'
-import type { RecordedTrace } from '#inspection/trace/trace'
+import { createCluster } from '#runtime/cluster/create'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
+import type { RecordedTrace } from '#runtime/inspection/trace/trace'
 
 const CALLS: Readonly<Record<string, readonly string[]>> = {
   frontend: ['cart', 'checkout', 'recommendations', 'ads'],

@@ -3,10 +3,10 @@
  * starting with `#` are comments. `npm run update` rewrites the expected output.
  */
 
-import type { Address } from '#runtime/actor/contract'
+import type { Address } from '#actor-model/contract'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
+import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/trace'
-import { formatStateValue } from '#runtime/statechart/state-value'
 import { CausalTrace, matchStateChange } from '#test/support/causal-trace'
 import {
   createCounterSystem,

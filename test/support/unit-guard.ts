@@ -2,7 +2,7 @@
 import { normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'vitest'
-import { simulationStarts } from '#cluster/real-connection/redirect'
+import { simulationStarts } from '#runtime/cluster/real-connection/redirect'
 
 const UNIT_FOLDER = fileURLToPath(new URL('../unit/', import.meta.url))
 

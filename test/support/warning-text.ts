@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import type { Diagnostic } from '#testing/engine/verdict'
+import type { Diagnostic } from '#runtime/testing/engine/verdict'
 
 /** Returns all that a warning says as one line: what happened, the evidence, why it matters, and the fix. */
 export const readWarning = ({ message, details }: Diagnostic): string => [message, ...details].join(' ')

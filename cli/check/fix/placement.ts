@@ -1,8 +1,8 @@
 /** Finds the Helm values or the kustomization in which a patch belongs. `--fix` cannot edit rendered objects. */
 import type { ApiProfile } from '#api/schema/schema'
-import type { SuggestedPatch } from '#check/types'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
+import type { SuggestedPatch } from '#runtime/manifest-check/types'
 import { isInside } from '../../common/confine.ts'
 import { InvalidInputError } from '../../common/errors.ts'
 import type { HelmOptions } from '../../helm/render.ts'

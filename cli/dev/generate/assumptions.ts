@@ -1,7 +1,7 @@
 /** Renders the entries of the reference page of assumptions. */
 import { readFileSync } from 'node:fs'
 import { SIMULATION_GAPS, type SimulationGapId } from '#api/assumptions/features'
-import { formatOverride } from '#cluster-core/queries/assumptions'
+import { formatOverride } from '#runtime/cluster-state/queries/assumptions'
 import { replaceSection } from './section.ts'
 
 export const ASSUMPTIONS_PAGE = 'docs/reference/assumptions.md'

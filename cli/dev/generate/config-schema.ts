@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema'
 import ts from 'typescript'
-import { configSchema } from '#cluster/options/config'
-import type { ResolvedClusterOptions } from '#cluster-core/options/schema'
+import { configSchema } from '#runtime/cluster/config/config'
+import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/schema'
 
 export const CONFIG_SCHEMA_PATH = 'docs/reference/orrery.config.schema.json'
 
@@ -21,10 +21,10 @@ const CODE_OPTIONS: readonly (keyof ResolvedClusterOptions)[] = [
 const SETUP_OPTIONS = ['namespace', 'manifests']
 
 const SOURCES = [
-  'machines/simulator/cluster/options/config.ts',
-  'machines/simulator/cluster-core/options/schema.ts',
-  'machines/simulator/cluster-core/options/node-options.ts',
-  'machines/simulator/cluster/options/check-settings.ts',
+  'runtime/cluster/config/config.ts',
+  'runtime/cluster-state/options/schema.ts',
+  'runtime/cluster-state/options/node-options.ts',
+  'runtime/cluster/config/check-settings.ts',
   'machines/node/kube-proxy/config.ts',
   'machines/shared/api/meta/image-behaviour.ts',
 ]

@@ -1,6 +1,6 @@
 /** Writes the generated pages, the config schema, the machines' entry point and the inspector's layouts: `npm run update`. */
 import { writeFileSync } from 'node:fs'
-import { FINDINGS_PAGE } from '#check/rules/index'
+import { FINDINGS_PAGE } from '#runtime/manifest-check/rules/index'
 import { ASSUMPTIONS_PAGE, renderAssumptionsReference } from './assumptions.ts'
 import { renderCliReference } from './cli-reference.ts'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from './config-schema.ts'
@@ -12,7 +12,7 @@ import { renderMachineExports } from './machine-exports.ts'
 import { renderShellToolsReference, SHELL_TOOLS_PAGE } from './shell-tools.ts'
 import { renderWarningsReference, WARNINGS_PAGE } from './warnings.ts'
 
-writeFileSync('machines/machines.ts', await renderMachineExports())
+writeFileSync('runtime/public-api/machines.ts', await renderMachineExports())
 writeFileSync('docs/reference/cli.md', await renderCliReference())
 writeFileSync(FINDINGS_PAGE, renderFindingsReference())
 writeFileSync(WARNINGS_PAGE, renderWarningsReference())

@@ -1,8 +1,8 @@
 /** Renders the table of the simulated shell's tools from their records. */
 import { readFileSync } from 'node:fs'
-import { DATABASE_CLIENTS } from '#node/shell/commands/database-pings'
-import type { Tool } from '#node/shell/commands/tool'
-import { SHELL_TOOLS } from '#node/shell/commands/tools'
+import { DATABASE_CLIENTS } from '#machines/container/shell/commands/database-pings'
+import type { Tool } from '#machines/container/shell/commands/tool'
+import { SHELL_TOOLS } from '#machines/container/shell/commands/tools'
 import { replaceSection } from './section.ts'
 
 export const SHELL_TOOLS_PAGE = 'docs/reference/shell.md'
@@ -25,5 +25,5 @@ export function renderShellToolsReference(): string {
     ...Object.keys(TOOLS).sort().map(renderTool),
     '',
   ].join('\n')
-  return replaceSection(readFileSync(SHELL_TOOLS_PAGE, 'utf8'), 'machines/node/shell/commands', table)
+  return replaceSection(readFileSync(SHELL_TOOLS_PAGE, 'utf8'), 'machines/container/shell/commands', table)
 }

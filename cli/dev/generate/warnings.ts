@@ -1,7 +1,7 @@
 /** Renders the reference of the warnings from their table. */
 import { readFileSync } from 'node:fs'
-import { WARNINGS, type WarningDefinition } from '#cluster/options/warnings'
-import { groupBy } from '#runtime/base/collections'
+import { groupBy } from '#actor-model/base/collections'
+import { WARNINGS, type WarningDefinition } from '#runtime/cluster/config/warnings'
 import { replaceSection } from './section.ts'
 
 export const WARNINGS_PAGE = 'docs/reference/warnings.md'
@@ -19,5 +19,5 @@ export function renderWarningsReference(): string {
   const groups = groupBy(Object.entries<WarningDefinition>(WARNINGS), ([, { group }]) => group)
   const sections = groups.flatMap((entries) => [`## ${entries[0][1].group}`, ...entries.flatMap(renderWarning)])
   const page = readFileSync(WARNINGS_PAGE, 'utf8')
-  return replaceSection(page, 'machines/simulator/cluster/options/warnings.ts', `${sections.join('\n\n')}\n`)
+  return replaceSection(page, 'runtime/cluster/config/warnings.ts', `${sections.join('\n\n')}\n`)
 }

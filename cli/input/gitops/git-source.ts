@@ -1,7 +1,7 @@
 /** Decides whether the working tree can stand for the Git source that an application names. */
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { tryCall } from '#runtime/base/try-call'
+import { tryCall } from '#actor-model/base/try-call'
 import { UnavailableSourceError } from '../../common/run-tool.ts'
 import { listRepositoryRoots } from './repository.ts'
 

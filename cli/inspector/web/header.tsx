@@ -1,5 +1,5 @@
-import { getVerdictLabel, VERDICT_LABELS } from '#inspection/pictures/verdict-labels'
-import { formatVirtualTime } from '#runtime/base/options/duration'
+import { formatVirtualTime } from '#actor-model/options/duration'
+import { getVerdictLabel, VERDICT_LABELS } from '#runtime/inspection/pictures/verdict-labels'
 import type { FrameProps } from './frame.tsx'
 import { hasActors } from './model-state.ts'
 import { NO_TARGET } from './state.ts'

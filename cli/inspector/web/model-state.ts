@@ -1,8 +1,8 @@
 /** The state that the panes share about a model. */
 import { useEffect, useState } from 'preact/hooks'
-import { type ClusterTrace, findLastAtMost } from '#inspection/trace/trace'
-import { getErrorMessage } from '#runtime/base/error-message'
-import type { ModelSummary } from '../../runs/types.ts'
+import { getErrorMessage } from '#actor-model/base/error-message'
+import { type ClusterTrace, findLastAtMost } from '#runtime/inspection/trace/trace'
+import type { ModelSummary } from '../../testing/runs/types.ts'
 import type { ModelCommand } from '../protocol.ts'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'

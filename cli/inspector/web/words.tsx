@@ -1,5 +1,5 @@
-import { shortenGeneratedNames } from '#inspection/pictures/rows/names'
-import type { ClusterTrace } from '#inspection/trace/trace'
+import { shortenGeneratedNames } from '#runtime/inspection/pictures/rows/names'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 
 interface WordsProps {
   readonly text: string

@@ -1,9 +1,9 @@
 /** Reports the steps of the program's XState actors. */
 
 import type { AnyActor, AnyMachineSnapshot, AnyStateMachine, AnyTransitionDefinition, InspectionEvent } from 'xstate'
+import { getTakenTransitions } from '#runtime/actor-system/statechart/xstate-internals'
 import { toMachineConfig } from '#runtime/diagrams/statechart/machine-config'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
-import { getTakenTransitions } from '#runtime/statechart/xstate-internals'
 import { requireBuiltin, wrap } from './internals.ts'
 import { emit } from './kernel.ts'
 

@@ -1,5 +1,5 @@
 /** The one stream of random numbers from which `Math.random` and `crypto` draw. */
-import { deriveRandom } from '#runtime/base/random'
+import { deriveRandom } from '#actor-model/base/random'
 import { start } from './kernel.ts'
 
 let drawCount = 0

@@ -1,21 +1,21 @@
 /** Converts what survives a power loss (etcd's keys, the other disks and the set of hosts) to and from records. */
 
 import { deserialize, serialize } from 'node:v8'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import type { Address } from '#actor-model/contract'
 import { deepFreeze } from '#base/collections/deep-freeze'
-import { LOAD_BALANCER_ADDRESS } from '#cluster-core/topology/topology'
+import { FileBlocks } from '#machines/container/file-blocks'
 import {
   applyInitialEtcdMember,
   EMPTY_ETCD_REPLICATED_STATE,
   type EtcdReplicatedState,
-} from '#control-plane/etcd/apply'
-import { attachKeyToLease, grantLease, lookupLease } from '#control-plane/etcd/lease/leases'
-import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
-import { FileBlocks } from '#node/workload/file-blocks'
+} from '#machines/control-plane/etcd/apply'
+import { attachKeyToLease, grantLease, lookupLease } from '#machines/control-plane/etcd/lease/leases'
+import { getLatestKeyVersion, isLiveKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
 import type { KeyValue } from '#protocol/etcd'
 import type { HardState, RaftSnapshot } from '#protocol/raft'
-import type { Address } from '#runtime/actor/contract'
-import { type Disk, EMPTY_DISK } from '#runtime/actor/disk'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { type Disk, EMPTY_DISK } from '#runtime/actor-system/disk'
+import { LOAD_BALANCER_ADDRESS } from '#runtime/cluster-state/topology/topology'
 import type { RecordChanges } from './record-store.ts'
 
 type Records = ReadonlyMap<string, unknown>

@@ -1,6 +1,5 @@
 /** The receiving side of a BGP session (RFC 4271) with graceful restart (RFC 4724), with Calico's timers for BIRD. */
 import { setup } from 'xstate'
-import type { InformerCacheChanged } from '#protocol/cache'
 import {
   createActionHelpers,
   defineActor,
@@ -11,7 +10,8 @@ import {
   type StreamEndedEvent,
   send,
   withConnectTimeout,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { InformerCacheChanged } from '#protocol/cache'
 
 export interface BgpSessionInput {
   readonly node: string

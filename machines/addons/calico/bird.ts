@@ -1,7 +1,6 @@
 /** BIRD, Calico's routing daemon, in a node-to-node mesh without encapsulation. Every node that owns a block is a peer. */
 import { setup } from 'xstate'
-import type { InformerCacheChanged } from '#protocol/cache'
-import { nodeNetworkActor } from '#protocol/cni'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type ActionResult,
   type CallId,
@@ -14,8 +13,9 @@ import {
   send,
   spawn,
   stop,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import type { InformerCacheChanged } from '#protocol/cache'
+import { nodeNetworkActor } from '#protocol/cni'
 import { type BgpUpdate, type BirdInput, type BirdProtocol, bgpSessionActor, birdActor } from './bgp-session.ts'
 import { listBlocks, listNodeBlocks } from './blocks.ts'
 

@@ -1,9 +1,10 @@
 /** Calico's IPAM blocks: /26 parts of the IP pool, each owned by one node. Modelled on libcalico-go/lib/ipam. */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { hashString } from '#actor-model/contract'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import { type Cidr, formatCidr, getSubnet, parseCidr } from '#base/net/ipv4'
 import type { ApiObject } from '#protocol/objects'
-import { hashString } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 
 export const IPAM_BLOCKS = 'ipamblocks.crd.projectcalico.org'
 export const IPAM_BLOCK_RESOURCE: CustomResourceOptions = {

@@ -3,6 +3,20 @@
  * blocks and annotates pods with their IPs. The real plugin does both while the sandbox is created.
  */
 import { setup } from 'xstate'
+import {
+  type ActionResult,
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  type Effects,
+  type EventDeliveryMetadata,
+  initialContext,
+  type ProtocolEvent,
+  type Recipient,
+  sendRetained,
+  spawn,
+} from '#actor-model/contract'
 import { toServiceAccountUser } from '#api/authentication/service-account-token'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { watchVendorPolicies } from '#client/network-policy/table'
@@ -23,20 +37,6 @@ import {
   NETWORK_POLICIES,
 } from '#protocol/cni'
 import type { Pod } from '#protocol/objects'
-import {
-  type ActionResult,
-  type CallLostEvent,
-  call,
-  closeChannel,
-  createActionHelpers,
-  type Effects,
-  type EventDeliveryMetadata,
-  initialContext,
-  type ProtocolEvent,
-  type Recipient,
-  sendRetained,
-  spawn,
-} from '#runtime/actor/contract'
 import { birdActor } from './bgp-session.ts'
 import { BLOCK_SIZE, buildUnclaimedBlock, IPAM_BLOCKS, listNodeBlocks } from './blocks.ts'
 import { felixActor } from './felix.ts'

@@ -5,11 +5,6 @@
  */
 
 import { setup } from 'xstate'
-import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import { type ReflectorInput, reflectorActor } from '#protocol/cache'
-import type { CorednsInput, CorednsProtocol } from '#protocol/dns'
-import type { DnsResponse } from '#protocol/network'
-import { offerPacketToNextListener, type Packet, replyToPacket } from '#protocol/packet'
 import {
   contextFromInput,
   createActionHelpers,
@@ -17,7 +12,12 @@ import {
   type EventDeliveryMetadata,
   type ProtocolEvent,
   spawn,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { type ReflectorInput, reflectorActor } from '#protocol/cache'
+import type { CorednsInput, CorednsProtocol } from '#protocol/dns'
+import type { DnsResponse } from '#protocol/network'
+import { offerPacketToNextListener, type Packet, replyToPacket } from '#protocol/packet'
 import { createEmptyDnsZone, type DnsZone, findServiceOfName, resolveRecursively } from './resolve.ts'
 import { applyDnsZoneChanges } from './zone.ts'
 

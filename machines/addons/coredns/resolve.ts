@@ -3,6 +3,7 @@
  * DNS specification 1.1.0.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { resolvePublicName } from '#protocol/external-hosts'
 import {
   type DnsQuery,
@@ -13,7 +14,6 @@ import {
   toEndpointTarget,
 } from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface DnsZone {
   /** The cluster domain, for example `cluster.local`. */

@@ -1,8 +1,8 @@
 /** Updates the DNS zone incrementally from Service and EndpointSlice changes. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { InformerCacheChanged } from '#protocol/cache'
 import type { ApiObject, EndpointSlice, Service } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { type DnsZone, listReadyEndpoints } from './resolve.ts'
 
 export function applyDnsZoneChanges(zone: DnsZone, { resource, deltas }: InformerCacheChanged): DnsZone {

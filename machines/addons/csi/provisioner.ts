@@ -1,4 +1,6 @@
 /** Creates a disk and a PersistentVolume for a claim, and deletes both once released (kubernetes-csi/external-provisioner). */
+
+import { hashString } from '#actor-model/contract'
 import { formatUniqueVolumeName, getUniqueVolumeName, VOLUME_ATTACHMENTS } from '#api/storage/attachment'
 import {
   getClaimRequestBytes,
@@ -22,7 +24,6 @@ import {
   toObjectReference,
 } from '#protocol/objects'
 import type { CloudDisks } from '#protocol/storage'
-import { hashString } from '#runtime/actor/contract'
 import { findCloudDisks, getVolumeZone, isCsiDriverName, ZONE_LABEL } from './drivers.ts'
 import { createSidecarMachine, type DriverOperation } from './sidecar.ts'
 

@@ -1,5 +1,13 @@
 /** The sync that all CSI sidecars share: record the intent in the API, call the driver, then record the result. */
 import { setup } from 'xstate'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  initialContext,
+  send,
+} from '#actor-model/contract'
 import { formatObjectId, recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { PlannedApiWrite } from '#client/controller/reconciler'
 import { finishSync } from '#client/controller/sync'
@@ -16,14 +24,6 @@ import {
 } from '#protocol/cloud'
 import type { ApiObject } from '#protocol/objects'
 import type { DiskCallArguments } from '#protocol/storage'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  createActionHelpers,
-  initialContext,
-  send,
-} from '#runtime/actor/contract'
 import { DRIVER_CALL_MS, findCloudDisks } from './drivers.ts'
 
 /** Events to record, followed by writes in order. */

@@ -1,15 +1,6 @@
 /** The storage behind every CSI driver and NFS server: it attaches disks and keeps the files of remote volumes. */
 import { setup } from 'xstate'
-import type {
-  CloudErrorResponse,
-  CloudInstanceChangedEvent,
-  CloudRequest,
-  CloudResponse,
-  StorageSystemProtocol,
-} from '#protocol/cloud'
-import type { DiskCallArguments, StorageConnectRequest, StorageUpdated, StorageWrite } from '#protocol/storage'
-import { applyVolumeChanges } from '#protocol/volume-changes'
-import type { VolumeFile } from '#protocol/workload'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type ActionResult,
   type Address,
@@ -23,8 +14,17 @@ import {
   type StreamClosedEvent,
   setTimer,
   writeDiskDurably,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import type {
+  CloudErrorResponse,
+  CloudInstanceChangedEvent,
+  CloudRequest,
+  CloudResponse,
+  StorageSystemProtocol,
+} from '#protocol/cloud'
+import type { DiskCallArguments, StorageConnectRequest, StorageUpdated, StorageWrite } from '#protocol/storage'
+import { applyVolumeChanges } from '#protocol/volume-changes'
+import type { VolumeFile } from '#protocol/workload'
 
 interface Attachment {
   readonly volume: string

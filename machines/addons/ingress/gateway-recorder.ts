@@ -3,10 +3,6 @@
  * cluster, so that it also sees a Gateway that comes and goes while no pod of the ingress controller runs.
  */
 import { setup } from 'xstate'
-import { CRD_RESOURCE } from '#api/crd/crd'
-import { buildPatchRequest } from '#client/requests'
-import type { ApiResponse, ApiServerAddress } from '#protocol/api'
-import { type InformerCacheChanged, type InformerCaches, reflectorActor } from '#protocol/cache'
 import {
   type Address,
   type CallLostEvent,
@@ -16,7 +12,11 @@ import {
   initialContext,
   type ProtocolEvent,
   spawn,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { CRD_RESOURCE } from '#api/crd/crd'
+import { buildPatchRequest } from '#client/requests'
+import type { ApiResponse, ApiServerAddress } from '#protocol/api'
+import { type InformerCacheChanged, type InformerCaches, reflectorActor } from '#protocol/cache'
 import { GATEWAY_CLASSES, GATEWAYS, listEstablishedResources } from './gateway-api.ts'
 import { findIngressNamespace, KNOWN_GATEWAYS_ANNOTATION, listExistingIds, listRecordedIds } from './known-gateways.ts'
 import { INGRESS_NAMESPACE, INSTALLER_USER } from './manifests.ts'

@@ -3,6 +3,15 @@
  * node. One agent serves the whole cluster, because a pod informer on every node costs nodes × pods (decision 59).
  */
 import { setup } from 'xstate'
+import {
+  contextFromInput,
+  createActionHelpers,
+  getAddressHost,
+  type MessageLostEvent,
+  type ProtocolEvent,
+  send,
+  spawn,
+} from '#actor-model/contract'
 import { toServiceAccountUser } from '#api/authentication/service-account-token'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { isPolicyTableSynced, updatePolicyTable, watchVendorPolicies } from '#client/network-policy/table'
@@ -15,15 +24,6 @@ import {
   type PolicyAgentInput,
   type PolicyAgentProtocol,
 } from '#protocol/cni'
-import {
-  contextFromInput,
-  createActionHelpers,
-  getAddressHost,
-  type MessageLostEvent,
-  type ProtocolEvent,
-  send,
-  spawn,
-} from '#runtime/actor/contract'
 import { listStaleNodes } from './stale-nodes.ts'
 
 interface PolicyAgentContext extends PolicyAgentInput {

@@ -1,6 +1,15 @@
 /** Creates the objects of the add-ons, like `kubeadm init phase addon`. It does so once: deleted objects stay deleted. */
 
 import { setup } from 'xstate'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  contextFromInput,
+  createActionHelpers,
+  syncDisk,
+  writeDisk,
+} from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { getOwnProperty } from '#base/collections/own-property'
 import {
@@ -14,15 +23,6 @@ import {
 import type { AddonInstallerInput } from '#protocol/addon-installer'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApiObject, Node } from '#protocol/objects'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  contextFromInput,
-  createActionHelpers,
-  syncDisk,
-  writeDisk,
-} from '#runtime/actor/contract'
 
 type Events = ApiResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<AddonInstallerInput, Events>()

@@ -1,7 +1,7 @@
 /** Allocates pod IPs from a CIDR sequentially, reusing released addresses first (`ipPool` in pkg/kwok/controllers). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { cidrContains, formatIpv4, parseCidr, parseIpv4 } from '#base/net/ipv4'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface PodIpPool {
   readonly cidr: string

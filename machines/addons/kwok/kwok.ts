@@ -3,11 +3,7 @@
  * with `kwok.x-k8s.io/node: fake`. It runs one actor per node, one per node Lease and one for all pods.
  */
 import { setup } from 'xstate'
-import { toServiceAccountUser } from '#api/authentication/service-account-token'
-import { generateUid } from '#api/meta/names'
-import { type CacheDelta, type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
-import { type FakeNodeChanged, isFakeNode, type KwokInput, type KwokProtocol } from '#protocol/kwok'
-import type { Node } from '#protocol/objects'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type Address,
   contextFromInput,
@@ -19,8 +15,12 @@ import {
   send,
   spawn,
   stop,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { toServiceAccountUser } from '#api/authentication/service-account-token'
+import { generateUid } from '#api/meta/names'
+import { type CacheDelta, type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { type FakeNodeChanged, isFakeNode, type KwokInput, type KwokProtocol } from '#protocol/kwok'
+import type { Node } from '#protocol/objects'
 import { type KwokNodeInput, kwokNodeActor } from './node.ts'
 import { type KwokPodsInput, kwokPodsActor } from './pods.ts'
 

@@ -4,20 +4,6 @@
  */
 
 import { setup } from 'xstate'
-import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
-import type { ApiResponse } from '#protocol/api'
-import type { ReflectorProtocol } from '#protocol/cache'
-import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
-import type {
-  FakeNodeChanged,
-  FakeNodeLeaseAcquired,
-  FakeNodeLeaseLost,
-  FakeNodeManaged,
-  FakeNodeReleased,
-  KwokClient,
-  KwokInput,
-} from '#protocol/kwok'
-import type { Node } from '#protocol/objects'
 import {
   type ActorAddress,
   type Address,
@@ -32,7 +18,21 @@ import {
   type Recipient,
   send,
   spawn,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
+import type { ApiResponse } from '#protocol/api'
+import type { ReflectorProtocol } from '#protocol/cache'
+import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
+import type {
+  FakeNodeChanged,
+  FakeNodeLeaseAcquired,
+  FakeNodeLeaseLost,
+  FakeNodeManaged,
+  FakeNodeReleased,
+  KwokClient,
+  KwokInput,
+} from '#protocol/kwok'
+import type { Node } from '#protocol/objects'
 import { type KwokLeaseInput, kwokLeaseActor } from './lease.ts'
 import { computeKwokBackoffMs, shouldRetryKwokRequest } from './retry.ts'
 import { buildKwokNodeStageStatus, computeNodeHeartbeatDelayMs, matchKwokNodeStage } from './stages.ts'

@@ -1,9 +1,5 @@
 /** Lists the pods of a node that kwok has just started to manage, because their earlier events were ignored. */
 import { setup } from 'xstate'
-import { buildListRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
-import type { ApiResponse } from '#protocol/api'
-import type { FakePodsListed, KwokClient } from '#protocol/kwok'
-import type { Pod } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
@@ -12,7 +8,11 @@ import {
   initialContext,
   type Recipient,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { buildListRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
+import type { ApiResponse } from '#protocol/api'
+import type { FakePodsListed, KwokClient } from '#protocol/kwok'
+import type { Pod } from '#protocol/objects'
 
 export interface KwokPodListInput extends KwokClient {
   readonly node: string

@@ -1,8 +1,8 @@
 /** kwok's retry policy (pkg/kwok/controllers/utils.go). */
 
+import { deriveRandom } from '#actor-model/contract'
 import { getErrorReason } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import { deriveRandom } from '#runtime/actor/contract'
 
 const RETRYABLE_REASONS = ['ServerTimeout', 'Timeout', 'ServiceUnavailable', 'TooManyRequests']
 const INITIAL_BACKOFF_MS = 1_000

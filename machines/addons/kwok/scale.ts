@@ -1,5 +1,14 @@
 /** Models `kwokctl scale node`: creates the missing fake nodes one at a time, once the API server is reachable. */
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+} from '#actor-model/contract'
 import {
   buildCreateRequest,
   buildListRequest,
@@ -9,15 +18,6 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { KwokClient } from '#protocol/kwok'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  createActionHelpers,
-  defineActor,
-  initialContext,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { createFakeNode, type FakeNodeCapacity, formatFakeNodeName, KWOKCTL_SCALE_LABEL } from './fake-node.ts'
 
 export interface KwokctlScaleInput extends KwokClient {

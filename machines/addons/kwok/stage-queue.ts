@@ -2,10 +2,10 @@
  * The queue of pod stages to apply, with the managed nodes and their IP pools (pkg/kwok/controllers/pod_controller.go).
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { emptyFifo, type Fifo, popFifo, pushFifo } from '#client/util/fifo'
 import type { KwokPodStage, KwokStageDue } from '#protocol/kwok'
 import { objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { allocatePodIp, createPodIpPool, markPodIpUsed, type PodIpPool, releasePodIp } from './ip-pool.ts'
 import { buildPodCompleteStatus, buildPodReadyStatus, matchKwokPodStage } from './stages.ts'
 

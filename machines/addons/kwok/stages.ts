@@ -3,12 +3,12 @@
  * and status templates.
  */
 
+import { deriveRandom } from '#actor-model/contract'
 import { isStatusConditionTrue } from '#api/meta/conditions'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { KwokInput, KwokPodStage } from '#protocol/kwok'
 import type { core, Node, Pod } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 
 const KWOK_VERSION = 'v0.7.0'
 export type KwokNodeStage = 'node-initialize' | 'node-heartbeat-with-lease'

@@ -4,6 +4,15 @@
  */
 
 import { setup } from 'xstate'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  contextFromInput,
+  createActionHelpers,
+  defineActor,
+  writeDisk,
+} from '#actor-model/contract'
 import { CSI_DRIVERS } from '#api/storage/attachment'
 import {
   buildCreateRequest,
@@ -14,15 +23,6 @@ import {
 } from '#client/requests'
 import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
 import type { ApiObject, StorageClass } from '#protocol/objects'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  contextFromInput,
-  createActionHelpers,
-  defineActor,
-  writeDisk,
-} from '#runtime/actor/contract'
 import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
 
 export interface DefaultStorageClassInput {

@@ -1,12 +1,12 @@
 /** Deletes one released local-path volume (`deleteVolumeOperation` in sig-storage-lib-external-provisioner). */
 import { setup } from 'xstate'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#actor-model/contract'
 import { PROVISIONED_BY_ANNOTATION } from '#api/storage/binding'
 import { finishSync } from '#client/controller/sync'
 import { buildDeleteRequest, isSuccessOrNotFound, keyToObjectRequestTarget, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolume } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
 import { HELPER_POD_DURATION_MS } from './provisioning.ts'
 

@@ -3,6 +3,7 @@
  * PersistentVolume controller then binds the two.
  */
 import { setup } from 'xstate'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#actor-model/contract'
 import { getClaimSelectedNode, getStorageClassName, STORAGE_PROVISIONER_ANNOTATION } from '#api/storage/binding'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import {
@@ -15,7 +16,6 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolumeClaim, StorageClass } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import {
   buildLocalPathVolume,
   getProvisionedVolumeName,

@@ -1,8 +1,5 @@
 /** Ships the container logs of one node to the log store, like Fluent Bit's `tail` input with file system buffering. */
 import { setup } from 'xstate'
-import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
-import { LOG_STORE_ADDRESS, type LogsStored } from '#protocol/logging'
-import type { LogAppended, LogResponse } from '#protocol/workload'
 import {
   type CallLostEvent,
   call,
@@ -13,7 +10,10 @@ import {
   type StreamEndedEvent,
   syncDisk,
   writeDisk,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
+import { LOG_STORE_ADDRESS, type LogsStored } from '#protocol/logging'
+import type { LogAppended, LogResponse } from '#protocol/workload'
 import {
   bufferLines,
   EMPTY_TAIL_STATE,

@@ -1,6 +1,6 @@
 /** A log backend outside the cluster, like Loki or Elasticsearch. */
 import { setup } from 'xstate'
-import type { LogRecord, LogStoreInput, LogStoreProtocol, PushLogsRequest } from '#protocol/logging'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type ActionResult,
   createActionHelpers,
@@ -8,8 +8,8 @@ import {
   respond,
   syncDisk,
   writeDisk,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import type { LogRecord, LogStoreInput, LogStoreProtocol, PushLogsRequest } from '#protocol/logging'
 
 export interface LogStoreContext extends LogStoreInput {
   /** Keyed by time, node and offset, so a record that is pushed twice is stored once. */

@@ -1,12 +1,12 @@
 /** The logging agent's read positions and buffer. Both are on the node's disk, so a restart loses and repeats nothing. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { type ActionResult, defineActor, openStream } from '#actor-model/contract'
 import { type LogPosition, listLinesAfter } from '#api/printers/pod-log'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { ContainerStatus } from '#protocol/cri'
 import type { LogRecord, LogSource } from '#protocol/logging'
 import { containerActor, type LogLine } from '#protocol/workload'
-import { type ActionResult, defineActor, openStream } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface LogAgentInput {
   readonly node: string

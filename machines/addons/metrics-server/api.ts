@@ -1,5 +1,6 @@
 /** Handles the metrics.k8s.io requests that the API server proxies to metrics-server (metrics-server, pkg/api). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { formatQuantity } from '#api/meta/quantity'
 import { parseLabelSelector } from '#api/selectors/selector'
 import { formatDuration } from '#base/time/duration'
@@ -8,7 +9,6 @@ import type { ApiRequest, ApiResponse, StatusDetails } from '#protocol/api'
 import type { InformerCaches } from '#protocol/cache'
 import type { NodeMetrics, PodMetrics, ResourceUsage } from '#protocol/metrics'
 import { type ApiObject, type Node, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { getPodMetricsWindowMs, type MetricsScrape } from './scrapes.ts'
 import type { ResourceUsage as MeasuredUsage } from './usage.ts'
 

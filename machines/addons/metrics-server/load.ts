@@ -3,6 +3,7 @@
  * resources`: `cpu=2,memory=1Gi`. The load is divided evenly among the ready pods.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { isStatusConditionTrue } from '#api/meta/conditions'
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
 import { matchesLabelSelector } from '#api/selectors/selector'
@@ -10,7 +11,6 @@ import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import { WORKLOAD_LOAD_ANNOTATION } from '#protocol/metrics'
 import { type ApiObject, type core, type Deployment, type meta, objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { addResourceUsage, type ResourceUsage } from './usage.ts'
 
 /** The workload resources that support the load annotation. They are those that an autoscaler can scale. */

@@ -3,14 +3,7 @@
  * (github.com/kubernetes-sigs/metrics-server). `kubectl top` and autoscalers depend on it.
  */
 import { setup } from 'xstate'
-import { type InformerCaches, type ReflectorInput, reflectorActor } from '#protocol/cache'
-import { declareCauses } from '#protocol/causes'
-import { getRuntimeAddress } from '#protocol/container-runtimes'
-import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
-import { isFakeNode } from '#protocol/kwok'
-import type { MetricsServerInput, MetricsServerProtocol } from '#protocol/metrics'
-import type { Node, Pod } from '#protocol/objects'
-import type { ContainerFaultChanged } from '#protocol/workload'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type CallLostEvent,
   call,
@@ -23,8 +16,15 @@ import {
   periodic,
   respond,
   spawn,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { type InformerCaches, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { declareCauses } from '#protocol/causes'
+import { getRuntimeAddress } from '#protocol/container-runtimes'
+import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
+import { isFakeNode } from '#protocol/kwok'
+import type { MetricsServerInput, MetricsServerProtocol } from '#protocol/metrics'
+import type { Node, Pod } from '#protocol/objects'
+import type { ContainerFaultChanged } from '#protocol/workload'
 import { handleMetricsRequest, METRICS_UNAVAILABLE_RESPONSE } from './api.ts'
 import { computeLoadPerPod, RESOURCES_WITH_LOAD_ANNOTATION } from './load.ts'
 import {

@@ -1,11 +1,11 @@
 /** Stores scrape results. As upstream, a metric needs two data points (metrics-server, pkg/storage). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { parseTime } from '#base/time/time'
 import type { InformerCaches } from '#protocol/cache'
 import type { ContainerStatus } from '#protocol/cri'
 import { type Pod, toNamespacedKey } from '#protocol/objects'
 import type { ImageProfile } from '#protocol/workload'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { addResourceUsage, computeContainerUsage, type ResourceUsage, ZERO_USAGE } from './usage.ts'
 
 /** The scrape interval (`--metric-resolution`). */

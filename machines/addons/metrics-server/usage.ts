@@ -4,7 +4,7 @@
  */
 import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
-import { resolveImageBehaviour } from '#node/workload/behaviour'
+import { resolveImageBehaviour } from '#machines/container/behaviour'
 import type { core, Pod } from '#protocol/objects'
 import type { ImageProfile } from '#protocol/workload'
 

@@ -6,13 +6,7 @@
  * router that restarts receives them all again.
  */
 import { setup } from 'xstate'
-import { isIpInCidr } from '#base/net/ranges'
-import { findNextHop, type RouteTable } from '#base/net/route-table'
-import type { ApiServerAddress } from '#protocol/api'
-import { nodeNetworkActor, POLICY_AGENT_ADDRESS } from '#protocol/cni'
-import { EXTERNAL_HOST_IP, respondAsExternalHost } from '#protocol/external-hosts'
-import { forwardPacket, OUTSIDE_CLIENT_HOST, type Packet, type RoutesWritten, replyToPacket } from '#protocol/packet'
-import type { RouterInput, RouterProtocol } from '#protocol/router'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   contextFromInput,
   createActionHelpers,
@@ -22,8 +16,14 @@ import {
   send,
   sendRetained,
   spawn,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { isIpInCidr } from '#base/net/ranges'
+import { findNextHop, type RouteTable } from '#base/net/route-table'
+import type { ApiServerAddress } from '#protocol/api'
+import { nodeNetworkActor, POLICY_AGENT_ADDRESS } from '#protocol/cni'
+import { EXTERNAL_HOST_IP, respondAsExternalHost } from '#protocol/external-hosts'
+import { forwardPacket, OUTSIDE_CLIENT_HOST, type Packet, type RoutesWritten, replyToPacket } from '#protocol/packet'
+import type { RouterInput, RouterProtocol } from '#protocol/router'
 
 interface RouterContext extends Pick<RouterInput, 'internalCIDRs' | 'externalHosts'> {
   readonly routes: RouteTable

@@ -1,20 +1,6 @@
 /** The actions of the cluster autoscaler. They pass its context to the decisions, and turn the results into effects. */
 
-import { callCloud, getCallErrorMessage } from '#client/cloud-requests'
-import { buildEvent } from '#client/controller/sync'
-import { EVENT_SPAM_INTERVAL_MS } from '#client/events/event-correlator'
-import {
-  buildCreateRequest,
-  buildUpdateRequest,
-  getErrorReason,
-  isSuccessResponse,
-  toObjectRequestTarget,
-} from '#client/requests'
-import { eventRecorderActor, type RecordEventMessage } from '#protocol/cache'
-import { CLOUD_HOST } from '#protocol/cloud'
-import { type PoolOutcome, STATUS_CONFIG_MAP, TO_BE_DELETED_TAINT } from '#protocol/cluster-autoscaler'
-import type { DeleteNodesArgs, IncreaseSizeArgs } from '#protocol/node-pool'
-import type { DaemonSet, Node } from '#protocol/objects'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type ActionResult,
   type CallEffect,
@@ -30,8 +16,22 @@ import {
   send,
   setTimer,
   spawn,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { callCloud, getCallErrorMessage } from '#client/cloud-requests'
+import { buildEvent } from '#client/controller/sync'
+import { EVENT_SPAM_INTERVAL_MS } from '#client/events/event-correlator'
+import {
+  buildCreateRequest,
+  buildUpdateRequest,
+  getErrorReason,
+  isSuccessResponse,
+  toObjectRequestTarget,
+} from '#client/requests'
+import { eventRecorderActor, type RecordEventMessage } from '#protocol/cache'
+import { CLOUD_HOST } from '#protocol/cloud'
+import { type PoolOutcome, STATUS_CONFIG_MAP, TO_BE_DELETED_TAINT } from '#protocol/cluster-autoscaler'
+import type { DeleteNodesArgs, IncreaseSizeArgs } from '#protocol/node-pool'
+import type { DaemonSet, Node } from '#protocol/objects'
 import {
   backOff,
   findHalt,

@@ -4,8 +4,8 @@
  */
 
 import { setup } from 'xstate'
+import { contextFromInput, createActionHelpers } from '#actor-model/contract'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
-import { contextFromInput, createActionHelpers } from '#runtime/actor/contract'
 import { autoscalerActions } from './actions.ts'
 import { type AutoscalerContext, type AutoscalerEvent, createAutoscalerContext } from './context.ts'
 import { affectsScan, haveCachesSynced } from './informers.ts'

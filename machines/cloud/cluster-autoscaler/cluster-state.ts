@@ -1,5 +1,6 @@
 /** The health of nodes and pools, the orders that are under way, and backoff (clusterstate in kubernetes/autoscaler). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { findStatusCondition } from '#api/meta/conditions'
 import { formatDuration } from '#base/time/duration'
 import { parseOptionalTime } from '#base/time/time'
@@ -7,7 +8,6 @@ import type { RecordEventMessage } from '#protocol/cache'
 import { type AutoscalerFindings, MAX_NODE_STARTUP_TIME_MS } from '#protocol/cluster-autoscaler'
 import type { NodePoolStatus } from '#protocol/node-pool'
 import type { Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { buildStatusEvent } from './events.ts'
 import { hasToBeDeletedTaint } from './node-removal-rules.ts'
 import type { ScanClock } from './scan-clock.ts'

@@ -1,9 +1,14 @@
 /** What the cluster autoscaler keeps between its steps, and the events that it receives. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { defineActor, type EventDeliveryMetadata, getMonotonicTime, type ProtocolEvent } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import type { CloudCallOutcome } from '#client/cloud-requests'
-import { EMPTY_SCHEDULER_CACHE, type SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { DEFAULT_SCHEDULER_PROFILE, type SchedulerProfile } from '#control-plane/kube-scheduler/framework/profile'
+import { EMPTY_SCHEDULER_CACHE, type SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import {
+  DEFAULT_SCHEDULER_PROFILE,
+  type SchedulerProfile,
+} from '#machines/control-plane/kube-scheduler/framework/profile'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCacheChanged, InformerCaches, RecordEventMessage } from '#protocol/cache'
 import type {
@@ -14,8 +19,6 @@ import type {
   PendingPodFinding,
 } from '#protocol/cluster-autoscaler'
 import type { NodePoolStatus } from '#protocol/node-pool'
-import { defineActor, type EventDeliveryMetadata, getMonotonicTime, type ProtocolEvent } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { type ClusterStateRegistry, EMPTY_REGISTRY, type PoolState } from './cluster-state.ts'
 import type { RemovalSupervisorProtocol } from './node-removal-messages.ts'
 import type { UnneededNode, UnremovableNode } from './scale-down.ts'

@@ -1,19 +1,19 @@
 /** What the autoscaler watches, and which changes can alter the result of a scan. */
 
+import { type Address, type Effect, spawn } from '#actor-model/contract'
 import { findStatusCondition } from '#api/meta/conditions'
 import { changesEffectiveResources } from '#api/scheduling/pod-resize'
 import { semanticEqual } from '#base/collections/equality'
 import { toControllerUser } from '#client/controller/service-account'
-import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { STORAGE_RESOURCES } from '#control-plane/kube-scheduler/cache/storage'
-import { handleInformerChanges } from '#control-plane/kube-scheduler/event-handlers'
-import { classifyNodeUpdate, classifyOtherUpdate } from '#control-plane/kube-scheduler/queue/cluster-events'
-import { EMPTY_SCHEDULING_QUEUE } from '#control-plane/kube-scheduler/queue/queue'
+import type { SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { STORAGE_RESOURCES } from '#machines/control-plane/kube-scheduler/cache/storage'
+import { handleInformerChanges } from '#machines/control-plane/kube-scheduler/event-handlers'
+import { classifyNodeUpdate, classifyOtherUpdate } from '#machines/control-plane/kube-scheduler/queue/cluster-events'
+import { EMPTY_SCHEDULING_QUEUE } from '#machines/control-plane/kube-scheduler/queue/queue'
 import type { ApiServerAddress } from '#protocol/api'
 import { type CacheDelta, type InformerCacheChanged, type InformerCaches, reflectorActor } from '#protocol/cache'
 import { CLOUD_HOST } from '#protocol/cloud'
 import type { Node, Pod, ResourceName } from '#protocol/objects'
-import { type Address, type Effect, spawn } from '#runtime/actor/contract'
 
 export const AUTOSCALER_NAME = 'cluster-autoscaler'
 export const AUTOSCALER_USER = toControllerUser(AUTOSCALER_NAME)

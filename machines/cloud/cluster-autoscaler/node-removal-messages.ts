@@ -1,11 +1,11 @@
 /** Messages between the cluster autoscaler and the actor that removes one node. */
 
+import { type ActorAddress, defineChildActor, type Exchange, type Recipient } from '#actor-model/contract'
 import type { ApiClientAddress, UserInfo } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { NodeUtilization } from '#protocol/cluster-autoscaler'
 import type { NodePoolStatus } from '#protocol/node-pool'
 import type { Node, Pod } from '#protocol/objects'
-import { type ActorAddress, defineChildActor, type Exchange, type Recipient } from '#runtime/actor/contract'
 
 export interface NodeRemovalInput {
   readonly apiserver: ApiClientAddress

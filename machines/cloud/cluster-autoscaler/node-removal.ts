@@ -1,6 +1,14 @@
 /** Removes one node for the cluster autoscaler (core/scaledown/actuation in kubernetes/autoscaler). */
 
 import { setup } from 'xstate'
+import {
+  call,
+  closeChannel,
+  contextFromInput,
+  createActionHelpers,
+  getMonotonicTime,
+  send,
+} from '#actor-model/contract'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '#client/cloud-requests'
 import { buildEvent } from '#client/controller/sync'
 import {
@@ -18,14 +26,6 @@ import type { RecordEventMessage } from '#protocol/cache'
 import { STATUS_CONFIG_MAP } from '#protocol/cluster-autoscaler'
 import type { DeleteNodesArgs, NodePoolStatus } from '#protocol/node-pool'
 import { type ApiObject, type Node, objectKey, type Pod } from '#protocol/objects'
-import {
-  call,
-  closeChannel,
-  contextFromInput,
-  createActionHelpers,
-  getMonotonicTime,
-  send,
-} from '#runtime/actor/contract'
 import {
   type NodeInspectionResponse,
   type NodeRemovalInput,

@@ -1,8 +1,10 @@
 /** Decides which nodes are unneeded, and which of them go now (core/scaledown). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { deriveRandom } from '#actor-model/contract'
 import { formatRfc3339 } from '#base/time/time'
-import type { ExistingNodeInfo } from '#control-plane/kube-scheduler/cache/node-info'
-import { subtractResourceAmounts } from '#control-plane/kube-scheduler/framework/resources'
+import type { ExistingNodeInfo } from '#machines/control-plane/kube-scheduler/cache/node-info'
+import { subtractResourceAmounts } from '#machines/control-plane/kube-scheduler/framework/resources'
 import type { InformerCaches } from '#protocol/cache'
 import {
   DELETION_CANDIDATE_TAINT,
@@ -11,8 +13,6 @@ import {
   TO_BE_DELETED_TAINT,
 } from '#protocol/cluster-autoscaler'
 import type { Node, Pod } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { getEndOfStartup, isNodeReady, type PoolState } from './cluster-state.ts'
 import { type DrainContext, getPodsToMove, isPodLongTerminating, spendBudgets, trackBudgets } from './drainability.ts'
 import { hasToBeDeletedTaint, isDaemonSetPod, isMirrorPod } from './node-removal-rules.ts'

@@ -1,21 +1,21 @@
 /** Decides which pool grows, and by how much (core/podlistprocessor, core/scaleup, estimator and expander/waste). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { deriveRandom } from '#actor-model/contract'
 import { findStatusCondition } from '#api/meta/conditions'
 import { compareStrings } from '#base/collections/compare'
 import { parseOptionalTime } from '#base/time/time'
-import { type PodInfo, toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import { type PodInfo, toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   addResourceAmounts,
   parseResourceAmounts,
   type ResourceAmounts,
   ZERO_RESOURCES,
-} from '#control-plane/kube-scheduler/framework/resources'
-import { REASON_CONSTRAINTS_NOT_MATCHED } from '#control-plane/kube-scheduler/plugins/pod-topology-spread'
-import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
+} from '#machines/control-plane/kube-scheduler/framework/resources'
+import { REASON_CONSTRAINTS_NOT_MATCHED } from '#machines/control-plane/kube-scheduler/plugins/pod-topology-spread'
+import { HOSTNAME_TOPOLOGY_KEY } from '#machines/control-plane/kube-scheduler/topology/tally'
 import type { PendingPodFinding, PoolOutcome } from '#protocol/cluster-autoscaler'
 import type { DaemonSet, Node, Pod } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   type ClusterStateRegistry,
   countUpcomingNodes,

@@ -1,9 +1,9 @@
 /** The input of the cluster autoscaler, and upstream's defaults for its flags (config/flags). */
 
+import { toMilliseconds } from '#actor-model/contract'
 import type { ApiServerAddress } from '#protocol/api'
 import type { AutoscalerSettings } from '#protocol/cluster-autoscaler'
 import type { Node } from '#protocol/objects'
-import { toMilliseconds } from '#runtime/actor/contract'
 
 /** A pool that has a `maxSize`. */
 export interface AutoscaledPool {

@@ -6,13 +6,16 @@ import {
   removeCachedPod,
   type SchedulerSnapshot,
   upsertCachedNode,
-} from '#control-plane/kube-scheduler/cache/cache'
-import type { ExistingNodeInfo } from '#control-plane/kube-scheduler/cache/node-info'
-import { type PodInfo, toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { type PluginRejection, runFilterPlugins } from '#control-plane/kube-scheduler/framework/filtering'
-import { getActiveFilterPlugins, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
-import type { SchedulerProfile } from '#control-plane/kube-scheduler/framework/profile'
-import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
+} from '#machines/control-plane/kube-scheduler/cache/cache'
+import type { ExistingNodeInfo } from '#machines/control-plane/kube-scheduler/cache/node-info'
+import { type PodInfo, toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { type PluginRejection, runFilterPlugins } from '#machines/control-plane/kube-scheduler/framework/filtering'
+import {
+  getActiveFilterPlugins,
+  runPreFilterPlugins,
+} from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import type { SchedulerProfile } from '#machines/control-plane/kube-scheduler/framework/profile'
+import { HOSTNAME_TOPOLOGY_KEY } from '#machines/control-plane/kube-scheduler/topology/tally'
 import type { Node, Pod } from '#protocol/objects'
 
 export interface Simulation {

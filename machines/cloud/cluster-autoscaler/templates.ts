@@ -1,12 +1,12 @@
 /** Imagines a new node of a pool (processors/nodeinfosprovider and simulator/node_info_utils.go). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { deriveRandom } from '#actor-model/contract'
 import { findStatusCondition } from '#api/meta/conditions'
 import { newControllerRef } from '#client/controller/owner-references'
-import { type PodInfo, toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import { type PodInfo, toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import { DELETION_CANDIDATE_TAINT } from '#protocol/cluster-autoscaler'
 import type { DaemonSet, Node, Pod } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { isNodeReady, isStartupTaint, type PoolState } from './cluster-state.ts'
 import { hasToBeDeletedTaint, isDaemonSetPod, isMirrorPod } from './node-removal-rules.ts'
 import type { ScanClock } from './scan-clock.ts'

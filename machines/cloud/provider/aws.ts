@@ -1,7 +1,8 @@
 /** Amazon Web Services, after kubernetes/cloud-provider-aws. */
+
+import { hashString } from '#actor-model/contract'
 import type { CloudProvider } from '#protocol/cloud'
 import type { core } from '#protocol/objects'
-import { hashString } from '#runtime/actor/contract'
 import { getLocalHealthTarget, getNodePortHealthTarget } from './health-check-target.ts'
 import { deriveHexId } from './identifiers.ts'
 

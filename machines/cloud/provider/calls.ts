@@ -1,4 +1,7 @@
 /** Executes the calls of cloud-controller-manager against the resources of the simulated cloud. */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { type Effect, send, sendRetained, spawn, stop, withdrawRetained } from '#actor-model/contract'
 import { formatIpv4, parseIpv4 } from '#base/net/ipv4'
 import {
   type CloudError,
@@ -10,8 +13,6 @@ import {
 } from '#protocol/cloud'
 import type { core } from '#protocol/objects'
 import { ROUTER_ADDRESS } from '#protocol/router'
-import { type Effect, send, sendRetained, spawn, stop, withdrawRetained } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { getLoadBalancerAddress } from './messages.ts'
 import type { LoadBalancerSpec } from './targets.ts'
 

@@ -1,17 +1,6 @@
 /** The API of the simulated cloud. It owns the instances, node pools, load balancers and routes, and applies injected faults. */
 import { setup } from 'xstate'
-import { createTokenBucket, type RateLimit, type TokenBucket, tryTakeToken } from '#client/util/token-bucket'
-import {
-  CLOUD_DISK_CALLS,
-  CLOUD_DISKS_ADDRESS,
-  CLOUD_POOL_CALLS,
-  type CloudError,
-  type CloudErrorResponse,
-  type CloudInstance,
-  type CloudProvider,
-  type CloudRequest,
-  type CloudResponse,
-} from '#protocol/cloud'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type ActionResult,
   type Address,
@@ -30,8 +19,19 @@ import {
   setTimer,
   spawn,
   writeDiskDurably,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { createTokenBucket, type RateLimit, type TokenBucket, tryTakeToken } from '#client/util/token-bucket'
+import {
+  CLOUD_DISK_CALLS,
+  CLOUD_DISKS_ADDRESS,
+  CLOUD_POOL_CALLS,
+  type CloudError,
+  type CloudErrorResponse,
+  type CloudInstance,
+  type CloudProvider,
+  type CloudRequest,
+  type CloudResponse,
+} from '#protocol/cloud'
 import { type CloudResources, executeCloudCall, startLoadBalancer } from './calls.ts'
 import { type CloudApiInput, type CloudApiProtocol, DEFAULT_LAUNCH_TIME_MS, getInstanceAddress } from './messages.ts'
 import { getMembersDiskKey, getNodePoolAddress, type PoolMember } from './node-pool/messages.ts'

@@ -1,4 +1,4 @@
-import { hashString } from '#runtime/actor/contract'
+import { hashString } from '#actor-model/contract'
 
 /** Derives a stable resource ID of `length` hexadecimal digits from a name. */
 export const deriveHexId = (name: string, length: number): string =>

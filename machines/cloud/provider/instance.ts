@@ -1,10 +1,6 @@
 /** The lifecycle of a virtual machine, which controls the power of its host. */
 
 import { setup } from 'xstate'
-import { toControllerUser } from '#client/controller/service-account'
-import { CLOUD_API_ADDRESS, type CloudInstance } from '#protocol/cloud'
-import { type KubectlInput, type KubectlProtocol, toForcedDrain } from '#protocol/kubectl'
-import { kubeletActor } from '#protocol/kubelet'
 import {
   contextFromInput,
   createActionHelpers,
@@ -15,7 +11,11 @@ import {
   spawn,
   stop,
   toMilliseconds,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { toControllerUser } from '#client/controller/service-account'
+import { CLOUD_API_ADDRESS, type CloudInstance } from '#protocol/cloud'
+import { type KubectlInput, type KubectlProtocol, toForcedDrain } from '#protocol/kubectl'
+import { kubeletActor } from '#protocol/kubelet'
 import type { CloudInstanceInput, CloudInstanceProtocol } from './messages.ts'
 
 type Events = ProtocolEvent<CloudInstanceProtocol>

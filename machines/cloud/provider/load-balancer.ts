@@ -1,8 +1,8 @@
 /** A cloud load balancer. It knows nothing about pods or Node conditions: only its own health checks count. */
 import { setup } from 'xstate'
+import { contextFromInput, createActionHelpers, type ProtocolEvent, periodic, send } from '#actor-model/contract'
 import { nodeNetworkActor } from '#protocol/cni'
 import { createPacket, type PacketPayload } from '#protocol/packet'
-import { contextFromInput, createActionHelpers, type ProtocolEvent, periodic, send } from '#runtime/actor/contract'
 import type { CloudLoadBalancerProtocol } from './messages.ts'
 import { balancePacket, type LoadBalancerSpec, type LoadBalancerTarget, recordHealthCheck } from './targets.ts'
 

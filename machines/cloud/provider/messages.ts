@@ -1,10 +1,10 @@
 /** Messages that change the simulated cloud from outside: new instances and faults. */
 
+import { defineActor } from '#actor-model/contract'
 import type { ApiServerAddress } from '#protocol/api'
 import { CLOUD_HOST, type CloudInstance, type CloudProvider, type CloudServiceProtocol } from '#protocol/cloud'
 import type { KubectlFinished } from '#protocol/kubectl'
 import type { Packet, PacketReply } from '#protocol/packet'
-import { defineActor } from '#runtime/actor/contract'
 import type { NodePoolSettings } from './node-pool/messages.ts'
 import type { LoadBalancerSpec } from './targets.ts'
 

@@ -1,7 +1,8 @@
 /** How the cloud API starts its node pools and passes events to them. */
+
+import { type ActionResult, atOnce, type Effect, send, spawn } from '#actor-model/contract'
 import type { CloudInstance, CloudRequest } from '#protocol/cloud'
 import type { DeleteNodesArgs, IncreaseSizeArgs } from '#protocol/node-pool'
-import { type ActionResult, atOnce, type Effect, send, spawn } from '#runtime/actor/contract'
 import type { CloudResources } from './calls.ts'
 import {
   type CloudCaller,

@@ -1,10 +1,11 @@
 /** The health of a load balancer's targets, and the choice of a target for a connection. */
+
+import { deriveRandom, type Effects, getAddressHost } from '#actor-model/contract'
 import { isIpInCidr } from '#base/net/ranges'
 import type { LoadBalancerConfiguration, LoadBalancerHealthCheck } from '#protocol/cloud'
 import { nodeNetworkActor } from '#protocol/cni'
 import type { core } from '#protocol/objects'
 import { addPacketHop, forwardPacket, OUTSIDE_CLIENT_HOST, type Packet, replyToPacket } from '#protocol/packet'
-import { deriveRandom, type Effects, getAddressHost } from '#runtime/actor/contract'
 
 export interface LoadBalancerSpec {
   readonly service: core.Service

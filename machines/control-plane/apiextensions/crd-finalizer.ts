@@ -3,6 +3,7 @@
  * apiextensions-apiserver).
  */
 import { setup } from 'xstate'
+import { type CallLostEvent, call, createActionHelpers, getMonotonicTime, initialContext } from '#actor-model/contract'
 import {
   CRD_CLEANUP_FINALIZER,
   CRD_RESOURCE,
@@ -22,13 +23,6 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
-import {
-  type CallLostEvent,
-  call,
-  createActionHelpers,
-  getMonotonicTime,
-  initialContext,
-} from '#runtime/actor/contract'
 
 interface Context extends ObjectReconcilerInput {
   /** The latest known version of the CRD; undefined if it needs no cleanup. */

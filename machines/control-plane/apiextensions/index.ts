@@ -3,6 +3,7 @@
  * first CRD appears.
  */
 
+import { type Address, getAddressHost, type SpawnEffect, spawn } from '#actor-model/contract'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import type { ControllerDefinition } from '#client/controller/definition'
 import {
@@ -18,7 +19,6 @@ import {
   getSharedReflectorAddress,
   type ReflectorInput,
 } from '#protocol/cache'
-import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/actor/contract'
 import { definitionDeletionMachine, needsCrdCleanup } from './crd-finalizer.ts'
 import { crdEstablishingController, definitionEstablishmentMachine } from './establishing.ts'
 import { definitionNamingControllerMachine } from './naming.ts'

@@ -3,11 +3,11 @@
  * in apiextensions-apiserver's pkg/controller/status).
  */
 import { setup } from 'xstate'
+import { type CallLostEvent, call, createActionHelpers, initialContext } from '#actor-model/contract'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { buildUpdateRequest, getErrorReason, isSuccessResponse, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { CacheDelta, ControllerInput, InformerCache, InformerCacheChanged } from '#protocol/cache'
-import { type CallLostEvent, call, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { calculateCrdNamesAndConditions } from './names.ts'
 
 interface Context extends ControllerInput {

@@ -1,5 +1,14 @@
 /** The context of an etcd member, and its initialization by bootstrap or from disk. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import {
+  type Address,
+  type CallId,
+  defineActor,
+  deriveRandom,
+  type EventDeliveryMetadata,
+  getMonotonicTime,
+} from '#actor-model/contract'
 import type { EtcdCallResponse, EtcdErrorResponse, RangeRequest, TxnRequest } from '#protocol/etcd'
 import type { EtcdHealthRequest, MemberAddRequest, MemberListRequest, MemberRemoveRequest } from '#protocol/etcd-admin'
 import {
@@ -13,15 +22,6 @@ import {
   type RaftProposal,
   type RaftSnapshot,
 } from '#protocol/raft'
-import {
-  type Address,
-  type CallId,
-  defineActor,
-  deriveRandom,
-  type EventDeliveryMetadata,
-  getMonotonicTime,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   applyInitialEtcdMember,
   applyRaftProposal,

@@ -3,8 +3,9 @@
  * etcdserver/raft.go and etcdserver/v3_server.go. The states are in `states/`; the logic is in `raft/`, `roles/`,
  * `mvcc/` and `lease/`.
  */
+
+import { contextFromInput } from '#actor-model/contract'
 import { declareCauses } from '#protocol/causes'
-import { contextFromInput } from '#runtime/actor/contract'
 import { createEtcdMemberContext, type EtcdMemberContext } from './context.ts'
 import { checkingBootstrapState, memberJoiningState, memberStartingState } from './states/bootstrap.ts'
 import { leaderTransferState } from './states/leader-transfer.ts'

@@ -3,8 +3,7 @@
  * apply.go).
  */
 
-import type { EtcdCallResponse, EtcdErrorResponse, EtcdRequest, EtcdWatchEvent } from '#protocol/etcd'
-import type { MsgProp, RaftProposal, RaftWriteRequest } from '#protocol/raft'
+import { toSortableKey } from '#actor-model/base/sorted-map'
 import {
   deriveRandom,
   type Effect,
@@ -16,8 +15,9 @@ import {
   respond,
   setTimer,
   writeDisk,
-} from '#runtime/actor/contract'
-import { toSortableKey } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import type { EtcdCallResponse, EtcdErrorResponse, EtcdRequest, EtcdWatchEvent } from '#protocol/etcd'
+import type { MsgProp, RaftProposal, RaftWriteRequest } from '#protocol/raft'
 import {
   applyInitialEtcdMember,
   applyRaftProposal,

@@ -4,8 +4,8 @@
  * only one of the quorum; other members send afterwards.
  */
 
+import { type Effect, syncDisk, writeDisk } from '#actor-model/contract'
 import type { HardState } from '#protocol/raft'
-import { type Effect, syncDisk, writeDisk } from '#runtime/actor/contract'
 import {
   type EtcdContextUpdate,
   type EtcdMemberContext,

@@ -1,7 +1,7 @@
 /** Sends raft messages, adding member IDs when the actor addresses do not identify the members. */
 
+import { type Effect, send } from '#actor-model/contract'
 import type { RaftMessage } from '#protocol/raft'
-import { type Effect, send } from '#runtime/actor/contract'
 import type { EtcdMemberContext, OutboundRaftMessage } from './context.ts'
 import { getMemberAddress } from './membership/identity.ts'
 

@@ -1,6 +1,6 @@
 /** Serves watch streams (mvcc's `watchableStore` and v3rpc/watch.go). */
 
-import type { EtcdWatchEvent, EtcdWatchRequest, EtcdWatchResponse, WatchProgressRequest } from '#protocol/etcd'
+import { toSortableKey } from '#actor-model/base/sorted-map'
 import {
   type CallId,
   type Effect,
@@ -11,8 +11,8 @@ import {
   pushToStream,
   type RequestDelivery,
   setTimer,
-} from '#runtime/actor/contract'
-import { toSortableKey } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import type { EtcdWatchEvent, EtcdWatchRequest, EtcdWatchResponse, WatchProgressRequest } from '#protocol/etcd'
 import type { EtcdContextUpdate, EtcdMemberContext } from './context.ts'
 import { fragmentWatchResponse } from './mvcc/fragments.ts'
 import type { MvccStore } from './mvcc/store.ts'

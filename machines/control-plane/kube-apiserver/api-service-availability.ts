@@ -2,6 +2,9 @@
  * Maintains the Available condition of APIServices (kube-aggregator, pkg/controllers/status). An API server starts this
  * controller when the first APIService with a Service appears. A ready endpoint is assumed to pass the discovery check.
  */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { type Address, getAddressHost, type SpawnEffect, spawn } from '#actor-model/contract'
 import {
   API_SERVICE_RESOURCE,
   findAvailableCondition,
@@ -21,8 +24,6 @@ import {
   type InformerCaches,
 } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { getResourceCache, type WatchCache } from './watch-cache/watch-cache.ts'
 
 const RESOURCES = [API_SERVICE_RESOURCE, 'services', 'endpoints']

@@ -4,9 +4,9 @@
  * request that writes or must wait.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { contextFromInput } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
-import { contextFromInput } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { DEFAULT_APISERVER_FLAGS } from './flags.ts'
 import { toServedApi } from './served-resources.ts'
 import { type ApiserverContext, type ApiserverInput, kubeApiserverSetup } from './setup.ts'

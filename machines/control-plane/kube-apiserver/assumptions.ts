@@ -3,6 +3,7 @@
  * it.
  */
 
+import type { RecordDiagnosticNoteEffect } from '#actor-model/contract'
 import { detectAnnotationGaps } from '#api/assumptions/annotations'
 import { formatObjectId, recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { recordCpuAutoscaler } from '#api/assumptions/cpu-autoscalers'
@@ -10,7 +11,6 @@ import { detectSimulationGaps, hasSimulationGapRules } from '#api/assumptions/de
 import { recordRemoval } from '#api/meta/removed-workloads'
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 import type { WatchCache, WatchCacheEvent } from './watch-cache/watch-cache.ts'
 
 /** Covers objects that were written while no watch was open, such as those of a restored dump. */

@@ -5,9 +5,6 @@
  */
 
 import { setup } from 'xstate'
-import { getFeatures } from '#api/versions/features'
-import { getApiProfile } from '#api/versions/profile'
-import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, TxnRequest } from '#protocol/etcd'
 import {
   type CallLostEvent,
   call,
@@ -16,7 +13,10 @@ import {
   defineActor,
   getAddressHost,
   initialContext,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { getFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
+import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, TxnRequest } from '#protocol/etcd'
 import { computeBootstrapWrites } from './bootstrap/writes.ts'
 import type { CacheRevisionReached, LocalApiServerAddress } from './messages.ts'
 import { isTxnSuccessful } from './storage/etcd-requests.ts'

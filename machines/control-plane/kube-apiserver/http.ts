@@ -4,6 +4,7 @@
  * Upstream: apiserver/pkg/endpoints (request info, negotiation, handlers) and pkg/server/routes.
  */
 
+import { mapValues } from '#actor-model/base/collections'
 import { SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
 import { toRequestResourceFields } from '#api/conversion/index'
 import { API_SERVICE_RESOURCE, listUnavailableGroupVersions } from '#api/meta/api-service'
@@ -11,7 +12,6 @@ import type { ApiProfile } from '#api/schema/schema'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiRequest, ApiRouteRequest, ApiRouteResponse, Status, Subresource, UserInfo } from '#protocol/api'
 import { VERBS_BY_METHOD } from '#protocol/http-verbs'
-import { mapValues } from '#runtime/base/collections'
 import { authorize, authorizeExternalRequest, authorizePodStream, newForbiddenPath } from './auth/authorization.ts'
 import type { TokenVerifier } from './auth/token-authenticator.ts'
 import { ANONYMOUS_USER, authenticateHttpRequest } from './http/authentication.ts'

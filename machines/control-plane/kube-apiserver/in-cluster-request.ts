@@ -3,16 +3,6 @@
  * program as the client. An API server authenticates and decodes the request, which is then sent like any other.
  */
 import { setup } from 'xstate'
-import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import type { ApiResponse, Status, WatchEvents, WatchFailed } from '#protocol/api'
-import {
-  type InClusterRequestInput,
-  type InClusterRequestProtocol,
-  type InClusterResponse,
-  PROGRAM_DENIAL_TOPIC,
-} from '#protocol/in-cluster-request'
-import { createPacket } from '#protocol/packet'
-import type { SocketMessage } from '#protocol/program'
 import {
   type CallLostEvent,
   call,
@@ -25,7 +15,17 @@ import {
   type Recipient,
   type StreamEndedEvent,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import type { ApiResponse, Status, WatchEvents, WatchFailed } from '#protocol/api'
+import {
+  type InClusterRequestInput,
+  type InClusterRequestProtocol,
+  type InClusterResponse,
+  PROGRAM_DENIAL_TOPIC,
+} from '#protocol/in-cluster-request'
+import { createPacket } from '#protocol/packet'
+import type { SocketMessage } from '#protocol/program'
 import {
   createPodLogResponse,
   encodeWatchFrames,

@@ -1,8 +1,8 @@
 /** Messages between an API server and its request handlers. */
 
+import type { ActorAddress, Exchange } from '#actor-model/contract'
 import type { ApiBackendProtocol } from '#protocol/api'
 import type { EtcdAddress } from '#protocol/etcd'
-import type { ActorAddress, Exchange } from '#runtime/actor/contract'
 import type { WatchCache } from './watch-cache/watch-cache.ts'
 
 /** A call that completes when the watch cache reaches `revision`. */

@@ -1,10 +1,10 @@
 /** Records the assumptions of requests that no stored object shows: reads, reviews and writes that may be refused. */
 
+import type { RecordDiagnosticNoteEffect } from '#actor-model/contract'
 import { formatObjectId, recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { isComponentConfigMap } from '#api/assumptions/detect'
 import type { ApiRequest } from '#protocol/api'
 import { type PersistentVolumeClaim, toNamespacedKey } from '#protocol/objects'
-import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 import { NODES_GROUP } from './auth/authorization.ts'
 import { LAST_APPLIED } from './managed-fields/last-applied.ts'
 import { getResourceCache, type WatchCache } from './watch-cache/watch-cache.ts'

@@ -4,7 +4,7 @@
  */
 
 import { setup } from 'xstate'
-import { contextFromInput } from '#runtime/actor/contract'
+import { contextFromInput } from '#actor-model/contract'
 import { writeRequestActions } from './request/actions.ts'
 import {
   CRD_PROPAGATION_DELAY_MS,

@@ -3,6 +3,7 @@
  * context.
  */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { getRequestedResourceInfo } from '#api/conversion/index'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { getEstablishedCrdResources } from '#api/crd/served-resources'
@@ -13,7 +14,6 @@ import { getApiProfile } from '#api/versions/profile'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { indexResourcesByPrefix, type ResourcesByEtcdPrefix } from './storage/etcd-keys.ts'
 import type { WatchCache } from './watch-cache/watch-cache.ts'
 

@@ -1,8 +1,9 @@
 /** Constructors for Status objects, with upstream's exact messages (apimachinery pkg/api/errors). */
+
+import { type Address, type CallId, respond } from '#actor-model/contract'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest, ApiResponse, Status, StatusDetails } from '#protocol/api'
 import type { ResourceName } from '#protocol/objects'
-import { type Address, type CallId, respond } from '#runtime/actor/contract'
 
 /** Wraps a failure Status in an API response. */
 export const toErrorResponse = (status: Status): ApiResponse => ({ type: 'api.response', code: status.code, status })

@@ -3,6 +3,7 @@
  * event recorder and rate-limited client.
  */
 
+import { type ActorSpec, type Address, describeActor } from '#actor-model/contract'
 import { rateLimitedClientActor } from '#client/api-client'
 import type { ControllerDescriptor, InformerSubscription } from '#client/controller/definition'
 import { toControllerUser } from '#client/controller/service-account'
@@ -21,7 +22,6 @@ import {
   reflectorActor,
 } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
-import { type ActorSpec, type Address, describeActor } from '#runtime/actor/contract'
 import { controllerAccountsActor, getAccountName } from './service-accounts.ts'
 
 const CONTROLLER_MANAGER_USER: UserInfo = {

@@ -1,5 +1,6 @@
 /** Applies informer events to the scheduler cache and the scheduling queue (eventhandlers.go). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { findResourceClaimProblem, hasResourceClaims, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
 import {
@@ -10,7 +11,6 @@ import {
   type PodDisruptionBudget,
   type Service,
 } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   forgetAssumedPod,
   removeCachedNode,

@@ -1,11 +1,11 @@
 /** Lists the actors of a kube-scheduler process. The `leading-process` machine starts them. */
 
+import { type ActorSpec, type Address, describeActor, getAddressHost } from '#actor-model/contract'
 import type { Features } from '#api/versions/features'
 import type { ApiServerAddress, UserInfo } from '#protocol/api'
 import { type EventRecorderInput, eventRecorderActor, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import { permitPluginActor } from '#protocol/extender'
 import type { ResourceName } from '#protocol/objects'
-import { type ActorSpec, type Address, describeActor, getAddressHost } from '#runtime/actor/contract'
 import { listWatchedResources, type SchedulerInput } from './scheduling-cycle.ts'
 import { schedulerActor } from './states/events.ts'
 

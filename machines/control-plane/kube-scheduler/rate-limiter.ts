@@ -1,4 +1,4 @@
-import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
+import { getMonotonicTime, type HostClock } from '#actor-model/contract'
 
 /**
  * The token bucket of the scheduler's API client (client-go `flowcontrol.NewTokenBucketRateLimiter`). With default

@@ -5,9 +5,10 @@
  * An attempt first waits for its simulated duration and then decides in one step using the latest state. It therefore
  * does not need the upstream queue's list of in-flight events.
  */
+
+import { contextFromInput, getMonotonicTime } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import { declareCauses, type QueuedWork } from '#protocol/causes'
-import { contextFromInput, getMonotonicTime } from '#runtime/actor/contract'
 import { createSchedulerContext, type SchedulerContext, type SchedulerInput } from './scheduling-cycle.ts'
 import { schedulerPreemptingState } from './states/preempting.ts'
 import { schedulerSetup } from './states/setup.ts'

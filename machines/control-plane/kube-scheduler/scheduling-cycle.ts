@@ -1,12 +1,12 @@
 /** The scheduler's context and the phases of a scheduling cycle, from starting an attempt to requeueing the pod. */
 
+import { deriveRandom } from '#actor-model/contract'
 import { hasResourceClaims, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import type { Features } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiServerAddress, UserInfo } from '#protocol/api'
 import type { EventRecorderAddress } from '#protocol/cache'
 import type { Pod, ResourceName } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 import { EMPTY_SCHEDULER_CACHE, type SchedulerCache, type SchedulerSnapshot } from './cache/cache.ts'
 import type { ExistingNodeInfo } from './cache/node-info.ts'
 import { type PodInfo, toPodInfo } from './cache/pod-info.ts'

@@ -1,6 +1,6 @@
 /** Converts a scheduling explanation to the pod annotations that kube-scheduler-simulator writes. */
 
-import { mapValues } from '#runtime/base/collections'
+import { mapValues } from '#actor-model/base/collections'
 import type { SchedulingExplanation } from './explain.ts'
 import type { PluginStatus } from './framework/plugin.ts'
 

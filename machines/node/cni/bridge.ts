@@ -5,8 +5,8 @@
  * Modelled on containernetworking/plugins v1.1.1, plugins/main/bridge/bridge.go.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { shallowMerge } from '#base/collections/shallow-merge'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   type AllocatedIp,
   allocateContainerIps,

@@ -5,8 +5,8 @@
  * Modelled on containernetworking/plugins v1.1.1, plugins/ipam/host-local (main.go, backend/allocator/allocator.go).
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { formatIpAddress, type IpAddress, parseIpAddress } from '#base/net/ip-address'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   findRangeContainingIp,
   formatIpRangeSet,

@@ -1,11 +1,11 @@
 /** Simulated image metadata, pull durations and lookup of images on a node. */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { hashString } from '#actor-model/contract'
 import { parseImageName } from '#api/meta/image-name'
+import { resolveImageBehaviour } from '#machines/container/behaviour'
 import type { Image } from '#protocol/cri'
 import type { ImageProfile } from '#protocol/workload'
-import { hashString } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
-import { resolveImageBehaviour } from '../workload/behaviour.ts'
 import { IMAGE_PULL_BYTES_PER_MS, IMAGE_PULL_OVERHEAD_MS } from './containerd/timings.ts'
 
 /** Used when no behaviour sets the image's size. */

@@ -1,9 +1,9 @@
 /** How containerd, CRI-O and Docker differ behind the same CRI. docs/reference/cluster-options.md has a table. */
 import { parseImageName } from '#api/meta/image-name'
+import { matchesImageBehaviour, resolveImageBehaviour } from '#machines/container/behaviour'
 import type { ContainerRuntimeName } from '#protocol/container-runtimes'
 import type { ContainerStatus, CriErrorResponse } from '#protocol/cri'
 import type { ImageProfile } from '#protocol/workload'
-import { matchesImageBehaviour, resolveImageBehaviour } from '../workload/behaviour.ts'
 import {
   createCriOPullError,
   createDockerPullError,

@@ -3,11 +3,12 @@
  *
  * Modelled on Linux's net/netfilter/ipvs (ip_vs_rr.c, ip_vs_lc.c, ip_vs_sh.c).
  */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { deriveRandom } from '#actor-model/contract'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { Connection, Endpoint } from '#protocol/network'
 import { formatEndpoint } from '#protocol/proxy-endpoints'
-import { deriveRandom } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import type { NetfilterConfig } from './config.ts'
 import { type ConntrackTable, countConnections, getDestinationKey } from './conntrack.ts'
 import type { ServicePortInfo } from './rules.ts'

@@ -1,8 +1,9 @@
 /** The connection tracking table. A tracked connection keeps its translation and verdict when the rules change. */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import type { Address } from '#actor-model/contract'
 import type { Connection } from '#protocol/network'
 import type { Packet } from '#protocol/packet'
-import type { Address } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { toServiceFrontendKey } from './rules.ts'
 
 interface ConntrackEntry {

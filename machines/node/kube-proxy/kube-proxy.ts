@@ -6,13 +6,6 @@
  */
 
 import { setup } from 'xstate'
-import { type Features, getFeatures, isEnabled } from '#api/versions/features'
-import type { ApiServerAddress } from '#protocol/api'
-import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
-import { declareCauses } from '#protocol/causes'
-import type { EndpointSlice, Node } from '#protocol/objects'
-import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound } from '#protocol/packet'
-import type { ProxyNodeTopology } from '#protocol/proxy-endpoints'
 import {
   type ActionResult,
   createActionHelpers,
@@ -24,7 +17,14 @@ import {
   type ProtocolEvent,
   send,
   spawn,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { type Features, getFeatures, isEnabled } from '#api/versions/features'
+import type { ApiServerAddress } from '#protocol/api'
+import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
+import { declareCauses } from '#protocol/causes'
+import type { EndpointSlice, Node } from '#protocol/objects'
+import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound } from '#protocol/packet'
+import type { ProxyNodeTopology } from '#protocol/proxy-endpoints'
 import {
   EMPTY_PROXY_CHANGE_TRACKER,
   markAllServicesChanged,

@@ -4,10 +4,7 @@
  */
 
 import { setup } from 'xstate'
-import { getIndexedIp, parseCidr } from '#base/net/ipv4'
-import { type NodeNetworkProtocol, nodeNetworkActor } from '#protocol/cni'
-import type { RoutesWritten } from '#protocol/packet'
-import { ROUTER_ADDRESS } from '#protocol/router'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   createActionHelpers,
   defineActor,
@@ -17,8 +14,11 @@ import {
   type ProtocolEvent,
   send,
   sendRetained,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { getIndexedIp, parseCidr } from '#base/net/ipv4'
+import { type NodeNetworkProtocol, nodeNetworkActor } from '#protocol/cni'
+import type { RoutesWritten } from '#protocol/packet'
+import { ROUTER_ADDRESS } from '#protocol/router'
 import { EMPTY_BALANCER_STATE } from './balancer.ts'
 import type { NetfilterConfig } from './config.ts'
 import { removeConnections } from './conntrack.ts'

@@ -4,6 +4,7 @@
  * Modelled on pkg/proxy/serviceport.go (newBaseServiceInfo) of v1.32.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { formatIpNetwork, getNetworkBaseAddress, parseIpNetwork } from '#base/net/ip-address'
 import { findMissingTargetPort, type Protocol } from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
@@ -13,7 +14,6 @@ import {
   isProxied,
   type ProxyNodeTopology,
 } from '#protocol/proxy-endpoints'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface ServicePortInfo extends CategorizedEndpoints {
   /** Such as `default/web:http`, or `default/web` if the port is unnamed. */

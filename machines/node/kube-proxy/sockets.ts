@@ -1,9 +1,10 @@
 /** The processes attached to each IP address of a node. */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import type { Address, Effect } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { PortMapping } from '#protocol/cri/sandboxes'
 import type { Packet, SocketBound } from '#protocol/packet'
-import type { Address, Effect } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 
 type Socket = SocketBound & { readonly owner: Address }
 /** Sockets by IP address. */

@@ -1,8 +1,9 @@
 /** Decides which pending resizes fit the node (`retryPendingResizes` in pkg/kubelet/allocation). */
+
+import { type Effect, send, spawn } from '#actor-model/contract'
 import { haveSameResources, isResizeCondition, withResourcesOf } from '#api/scheduling/pod-resize'
 import { type KubeletDependencies, podResizeActor, type ResizeDecided } from '#protocol/kubelet'
 import { type Node, objectKey, type Pod } from '#protocol/objects'
-import { type Effect, send, spawn } from '#runtime/actor/contract'
 import {
   addResourceUsage,
   checkResizeCapacity,

@@ -1,12 +1,5 @@
 /** Removes exited containers and stopped sandboxes that are no longer needed (pkg/kubelet/pod_container_deletor.go). */
 import { setup } from 'xstate'
-import type { CriErrorResponse, CriRequest, CriResponse } from '#protocol/cri'
-import {
-  type ContainerCleanupRequest,
-  type ContainerDeletorInput,
-  type ContainerDeletorProtocol,
-  RUNTIME_REQUEST_TIMEOUT_MS,
-} from '#protocol/kubelet'
 import {
   type CallLostEvent,
   call,
@@ -14,7 +7,14 @@ import {
   createActionHelpers,
   initialContext,
   type ProtocolEvent,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { CriErrorResponse, CriRequest, CriResponse } from '#protocol/cri'
+import {
+  type ContainerCleanupRequest,
+  type ContainerDeletorInput,
+  type ContainerDeletorProtocol,
+  RUNTIME_REQUEST_TIMEOUT_MS,
+} from '#protocol/kubelet'
 
 interface ContainerDeletorContext extends ContainerDeletorInput {
   readonly queue: readonly CriRequest[]

@@ -3,10 +3,6 @@
  * waits for the sidecar termination order, then sends SIGTERM with the remaining grace period (at least 2 s).
  */
 import { setup } from 'xstate'
-import { declareWait } from '#protocol/causes'
-import type { CriErrorResponse, CriResponse, ExecResult, ProbeResponse } from '#protocol/cri'
-import type { ContainerKillerInput, ContainerKillerProtocol } from '#protocol/kubelet'
-import { toObjectReference } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
@@ -16,7 +12,11 @@ import {
   getMonotonicTime,
   type ProtocolEvent,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { declareWait } from '#protocol/causes'
+import type { CriErrorResponse, CriResponse, ExecResult, ProbeResponse } from '#protocol/cri'
+import type { ContainerKillerInput, ContainerKillerProtocol } from '#protocol/kubelet'
+import { toObjectReference } from '#protocol/objects'
 import { getContainerByName, getContainerFieldPath } from './pod/runtime-state.ts'
 import { getLifecycleHookError, runLifecycleHook } from './pod/start-container.ts'
 

@@ -5,6 +5,19 @@
  * It also stands for the OOM watcher (pkg/kubelet/oom), which only records an Event.
  */
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import {
+  type ActionResult,
+  type CallLostEvent,
+  call,
+  closeChannel,
+  contextFromInput,
+  createActionHelpers,
+  getMonotonicTime,
+  type ProtocolEvent,
+  periodic,
+  send,
+} from '#actor-model/contract'
 import { type Features, getFeatures } from '#api/versions/features'
 import { type Cause, declareCauses } from '#protocol/causes'
 import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
@@ -20,19 +33,6 @@ import {
   type NodePressureCondition,
 } from '#protocol/node-pressure'
 import { type Pod, toObjectReference } from '#protocol/objects'
-import {
-  type ActionResult,
-  type CallLostEvent,
-  call,
-  closeChannel,
-  contextFromInput,
-  createActionHelpers,
-  getMonotonicTime,
-  type ProtocolEvent,
-  periodic,
-  send,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { addImageUsage, usesImage } from './eviction/images.ts'
 import {
   findMetThresholds,

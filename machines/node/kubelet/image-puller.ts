@@ -1,8 +1,5 @@
 /** Pulls the node's images one at a time (`serializeImagePulls`, pkg/kubelet/images/puller.go). */
 import { setup } from 'xstate'
-import type { RuntimeAddress } from '#protocol/container-runtimes'
-import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
-import type { ImagePulled, ImagePullerInput, ImagePullerProtocol, ImagePullFailed } from '#protocol/kubelet'
 import {
   type Address,
   type CallId,
@@ -14,7 +11,10 @@ import {
   type ProtocolEvent,
   respond,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
+import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
+import type { ImagePulled, ImagePullerInput, ImagePullerProtocol, ImagePullFailed } from '#protocol/kubelet'
 import { formatGrpcError, toCriError } from './pod/sync-pod.ts'
 
 interface ImagePullerContext extends ImagePullerInput {

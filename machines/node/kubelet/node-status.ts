@@ -5,6 +5,20 @@
  */
 
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  contextFromInput,
+  createActionHelpers,
+  defineActor,
+  getMonotonicTime,
+  housekeeping,
+  type ProtocolEvent,
+  periodic,
+  setTimer,
+} from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
 import { buildPatchRequest, isSuccessResponse, type ObjectRequestTarget } from '#client/requests'
@@ -24,20 +38,6 @@ import {
 import type { NodePressureChanged, NodePressureCondition, NodeShutdownRequest } from '#protocol/node-pressure'
 import type { core } from '#protocol/objects'
 import type { VolumeInUseChanged } from '#protocol/storage'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  contextFromInput,
-  createActionHelpers,
-  defineActor,
-  getMonotonicTime,
-  housekeeping,
-  type ProtocolEvent,
-  periodic,
-  setTimer,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { NODE_HEARTBEAT_TIMEOUT_MS } from './node/heartbeat.ts'
 import { recordNodeStatusEvent } from './node/node-events.ts'
 import {

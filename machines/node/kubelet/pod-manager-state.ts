@@ -1,9 +1,10 @@
 /** What a kubelet knows about its pods and the resources that they hold. */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
+import type { Effect } from '#actor-model/contract'
 import type { PodRuntimeState } from '#protocol/kubelet'
 import type { NodePressureCondition } from '#protocol/node-pressure'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { Effect } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { EMPTY_RESOURCE_USAGE, type PodResourceUsage } from './node/admission.ts'
 
 export interface TrackedPod {

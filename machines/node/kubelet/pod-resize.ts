@@ -4,13 +4,13 @@
  * new generation without its resize conditions.
  */
 import { setup } from 'xstate'
+import { createActionHelpers, type Effect, initialContext, type ProtocolEvent, send } from '#actor-model/contract'
 import { observePodGeneration } from '#api/meta/conditions'
 import { RESIZE_IN_PROGRESS, RESIZE_PENDING } from '#api/scheduling/pod-resize'
 import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { capitalize } from '#base/encoding/capitalize'
 import { type PodResizeInput, type PodResizeProtocol, podWorkerActor, type ResizeDecided } from '#protocol/kubelet'
 import { type core, objectKey, type Pod, toObjectReference } from '#protocol/objects'
-import { createActionHelpers, type Effect, initialContext, type ProtocolEvent, send } from '#runtime/actor/contract'
 
 interface PodResizeContext extends PodResizeInput {
   readonly pending: core.PodCondition | undefined

@@ -1,9 +1,9 @@
 /** Container changes since the last PLEG relist, and the pod workers waiting for the next one. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { type ActorAddress, getAddressHost } from '#actor-model/contract'
 import type { ContainerEvent } from '#protocol/cri'
 import { type PodRelisted, type PodRuntimeState, type PodWorkerProtocol, podWorkerActor } from '#protocol/kubelet'
-import { type ActorAddress, getAddressHost } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { EMPTY_POD_RUNTIME_STATE, mergePodRuntimeState } from './pod/runtime-state.ts'
 
 export interface PendingPlegRelist {

@@ -4,11 +4,6 @@
  * occurs. This machine also decides when the sync loop is suspended (`syncLoop` in kubelet.go).
  */
 import { setup } from 'xstate'
-import { computeGrpcBackoffMs } from '#base/net/grpc-backoff'
-import { declareCauses } from '#protocol/causes'
-import type { RuntimeAddress } from '#protocol/container-runtimes'
-import type { CriErrorResponse, CriResponse, RuntimeCondition } from '#protocol/cri'
-import { type KubeletProtocol, RUNTIME_CONNECT_TIMEOUT_MS, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import {
   type ActorAddress,
   type CallLostEvent,
@@ -27,7 +22,12 @@ import {
   periodic,
   send,
   setTimer,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { computeGrpcBackoffMs } from '#base/net/grpc-backoff'
+import { declareCauses } from '#protocol/causes'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
+import type { CriErrorResponse, CriResponse, RuntimeCondition } from '#protocol/cri'
+import { type KubeletProtocol, RUNTIME_CONNECT_TIMEOUT_MS, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import { nodeStatusActor } from './node-status.ts'
 import { getDelayToNextTickMs } from './ticks.ts'
 

@@ -1,10 +1,10 @@
 /** Delays a host's shutdown while its pods terminate, critical pods last (pkg/kubelet/nodeshutdown). */
 import { setup } from 'xstate'
+import { contextFromInput, createActionHelpers, defineActor, type Effect, send } from '#actor-model/contract'
 import { hostActor } from '#protocol/host'
 import type { PodStopped } from '#protocol/kubelet'
 import type { ShutdownGracePeriods } from '#protocol/node-pressure'
 import type { Pod } from '#protocol/objects'
-import { contextFromInput, createActionHelpers, defineActor, type Effect, send } from '#runtime/actor/contract'
 import { hasCriticalPriority, requestPodKill } from './node/kill-pod.ts'
 
 export interface ShutdownManagerInput extends ShutdownGracePeriods {

@@ -1,1 +1,1 @@
-export * from '#runtime/base/options/schema'
+export * from '#actor-model/options/schema'

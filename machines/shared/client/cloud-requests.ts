@@ -1,8 +1,8 @@
 /** Helpers for the calls that the cloud controllers and the autoscaler make to the cloud API and the API server. */
 import type { EventObject } from 'xstate'
+import { type CallEffect, type CallLostEvent, call } from '#actor-model/contract'
 import type { ApiResponse } from '#protocol/api'
 import { CLOUD_API_ADDRESS, type CloudCall, type CloudErrorResponse, type CloudResponse } from '#protocol/cloud'
-import { type CallEffect, type CallLostEvent, call } from '#runtime/actor/contract'
 import { TRANSPORT_ERROR_MESSAGES } from './controller/sync.ts'
 
 export type CloudCallOutcome = CloudResponse | CloudErrorResponse | CallLostEvent

@@ -1,5 +1,6 @@
 /** API discovery for controllers that process every served resource (client-go's discovery). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { getEstablishedCrdResources } from '#api/crd/served-resources'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
@@ -9,7 +10,6 @@ import { memoize } from '#base/collections/memoize'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 
 export { CRD_RESOURCE }
 

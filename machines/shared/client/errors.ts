@@ -1,8 +1,8 @@
 /** Classifies errors by their data, as apimachinery's `pkg/api/errors` does. */
 
+import { rejectArgumentsBeyondIndex } from '#actor-model/contract'
 import type { Status } from '#protocol/api'
 import type { TransportFailureReason } from '#protocol/kubectl'
-import { rejectArgumentsBeyondIndex } from '#runtime/actor/contract'
 
 interface StatusCarrier {
   readonly status?: Status | undefined

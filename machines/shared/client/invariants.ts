@@ -3,6 +3,7 @@
  * supplies. Leaders are checked against their lease timings.
  */
 
+import { formatVirtualTime } from '#actor-model/contract'
 import {
   type ApiRequest,
   type ApiResponse,
@@ -15,7 +16,6 @@ import type { InformerCache } from '#protocol/cache'
 import type { ActorTransitionToCheck } from '#protocol/invariants'
 import type { Lease } from '#protocol/objects'
 import { hasEntered } from '#protocol/states'
-import { formatVirtualTime } from '#runtime/actor/contract'
 import type { leaderElectorMachine } from './leader-election/leader-elector.ts'
 
 /** The part of a reflector's context that the invariants read. */

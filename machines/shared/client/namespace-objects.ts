@@ -1,9 +1,9 @@
 /** Informer cache keys start with the namespace, so each namespace is a contiguous key range and needs no index. */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCache } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 
 /**
  * Returns the namespace's objects as a SortedMap, so that aggregates over them stay memoized. If the cache holds only

@@ -4,7 +4,7 @@
  * One map, `keyStates`, replaces upstream's `queue`, `dirty` and `processing` sets. A key is queued at most once and is
  * never processed by two workers concurrently.
  */
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { emptyFifo, type Fifo, popFifo, pushFifo } from './util/fifo.ts'
 import { createTokenBucket, type RateLimit, reserveToken, type TokenBucket } from './util/token-bucket.ts'
 

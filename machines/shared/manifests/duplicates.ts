@@ -1,7 +1,8 @@
 /** Finds the objects that an input defines more than once. */
+
+import { groupBy } from '#actor-model/base/collections'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { deepEqual } from '#base/collections/equality'
-import { groupBy } from '#runtime/base/collections'
 import { isHook, listHookEvents } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'
 import { formatObjectProblem, getManifestId } from './source-position.ts'

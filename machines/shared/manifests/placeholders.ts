@@ -1,10 +1,10 @@
 /** Finds the objects that manifests need but do not define, and builds stand-ins for them. */
 
+import { groupBy } from '#actor-model/base/collections'
 import { POD_SPEC_PATHS } from '#api/assumptions/origin'
 import { cleanPath } from '#base/clean-path'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, core, PersistentVolume, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
-import { groupBy } from '#runtime/base/collections'
 import { findGeneratedSecret } from './generated-secrets.ts'
 import { listInstalledManifests } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'

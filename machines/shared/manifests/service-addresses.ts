@@ -1,8 +1,9 @@
 /** Fits Services to the simulated network, because a real cluster may have other address families and ranges. */
+
+import { deriveRandom } from '#actor-model/contract'
 import { parseIpAddress } from '#base/net/ip-address'
 import { type Cidr, cidrContains, getIndexedIp, parseCidr, parseIpv4 } from '#base/net/ipv4'
 import type { ApiObject, Service } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 import type { LocatedManifest } from './problems.ts'
 
 /** Holds the fields as they were written, so that a change to them is still a change. */

@@ -1,7 +1,7 @@
 /** Replaces what SOPS has encrypted, since a check has no key. */
 import { isMap, isScalar, type Node, visit, type YAMLMap } from 'yaml'
+import { deriveRandom } from '#actor-model/contract'
 import type { ApiObject } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 import { UNREAD_CONTENT_ANNOTATION } from './applications.ts'
 import { PLACEHOLDER_ANNOTATION } from './placeholders.ts'
 

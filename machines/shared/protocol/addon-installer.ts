@@ -1,6 +1,6 @@
 /** The address and input of the actor that creates the objects of an add-on or a container profile. */
 
-import { defineActor } from '#runtime/actor/contract'
+import { defineActor } from '#actor-model/contract'
 import type { ApiRequest, ApiServerAddress } from './api.ts'
 
 export interface AddonInstallerInput {

@@ -1,5 +1,5 @@
 /** The API servers on the data path: the endpoints of the `kubernetes` Service. */
-import { defineActor, type RefusalTracking } from '#runtime/actor/contract'
+import { defineActor, type RefusalTracking } from '#actor-model/contract'
 import type { ApiServerProtocol } from './api.ts'
 import { API_SERVER_PORT } from './in-cluster-request.ts'
 import type { Connection } from './network.ts'

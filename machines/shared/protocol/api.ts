@@ -3,8 +3,8 @@
  * `watch.events`. Simulated clients and a real kubectl (through the HTTP gateway) use the same messages.
  */
 
-import type { ActorAddress, Exchange } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import type { ActorAddress, Exchange } from '#actor-model/contract'
 import type { HttpResponse } from './network.ts'
 import type { ApiObject, ResourceName } from './objects.ts'
 import type { HttpMessage } from './packet.ts'

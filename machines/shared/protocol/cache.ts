@@ -1,5 +1,6 @@
 /** Messages within one client process: informer cache updates, syncs, leader election and Event recording. */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type ActorAddress,
   type Address,
@@ -8,8 +9,7 @@ import {
   type Exchange,
   type PeriodicOptions,
   type Recipient,
-} from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
 import type { ApiClientAddress, ApiServerAddress, UserInfo } from './api.ts'
 import type { ApiObject, ObjectReference, ObjectTypeByResource, ResourceName } from './objects.ts'
 

@@ -6,7 +6,7 @@
  * transition. Only a recorder calls its functions, so it costs an unobserved run nothing and cannot change one.
  */
 import type { EventObject } from 'xstate'
-import type { Address, Effect } from '#runtime/actor/contract'
+import type { Address, Effect } from '#actor-model/contract'
 import type { ApiServerAddress } from './api.ts'
 import type { CacheDelta } from './cache.ts'
 import type { Lease } from './objects.ts'

@@ -1,7 +1,7 @@
 /** The cloud provider interface, and the messages of the simulated cloud API (k8s.io/cloud-provider). */
 
-import type { Duration } from '#runtime/actor/contract'
-import { defineActor, type Exchange, getAddressHost } from '#runtime/actor/contract'
+import type { Duration } from '#actor-model/contract'
+import { defineActor, type Exchange, getAddressHost } from '#actor-model/contract'
 import type { core } from './objects.ts'
 import { type CloudDisks, STORAGE_ADDRESS, type StorageProtocol } from './storage.ts'
 

@@ -1,9 +1,9 @@
 /** The settings of the cluster autoscaler, and the reasons for its decisions (kubernetes/autoscaler 1.34). */
 
 import * as v from 'valibot'
-import { defineActor, isDuration, toMilliseconds } from '#runtime/actor/contract'
-import { wideDurationSchema } from '#runtime/base/options/parse'
-import { closedObject, expecting } from '#runtime/base/options/schema'
+import { defineActor, isDuration, toMilliseconds } from '#actor-model/contract'
+import { wideDurationSchema } from '#actor-model/options/parse'
+import { closedObject, expecting } from '#actor-model/options/schema'
 import { CLOUD_HOST } from './cloud.ts'
 import type { NodePoolChangedEvent } from './node-pool.ts'
 import type { ObjectReference } from './objects.ts'

@@ -1,7 +1,7 @@
 /** Messages between the pod network's agents, the container runtime and the node's netfilter tables. */
 
-import { defineActor, type LossTracking } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { defineActor, type LossTracking } from '#actor-model/contract'
 import type { ApiServerAddress } from './api.ts'
 import type { InformerCacheChanged } from './cache.ts'
 import type { RuntimeAddress } from './container-runtimes.ts'

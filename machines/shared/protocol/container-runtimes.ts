@@ -1,5 +1,5 @@
 /** The container runtimes, as their CRI clients see them. A runtime's address is `<name>/<node>`. */
-import type { ActorAddress, Exchange } from '#runtime/actor/contract'
+import type { ActorAddress, Exchange } from '#actor-model/contract'
 import type { CriErrorResponse, CriEvents, CriRequest, CriResponse, GetContainerEvents } from './cri.ts'
 import type { PodLookupRequest, PodLookupResponse } from './network.ts'
 import type {

@@ -1,5 +1,5 @@
 /** Finds the commands in what a client writes to Redis or PostgreSQL. Values are skipped by their lengths. */
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { type DatabaseCommand, describeSql } from './sql-statements.ts'
 
 const REDIS_READS =

@@ -1,6 +1,6 @@
 /** The address, input and events of CoreDNS. */
 
-import { defineActor } from '#runtime/actor/contract'
+import { defineActor } from '#actor-model/contract'
 import type { ApiServerAddress } from './api.ts'
 import type { InformerCacheChanged } from './cache.ts'
 import type { ResolverConfig } from './network.ts'

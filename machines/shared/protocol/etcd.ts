@@ -3,7 +3,7 @@
  * is a stream of `etcd.watchResponse`. Keys are strings and values are opaque.
  */
 
-import type { ActorAddress, Exchange } from '#runtime/actor/contract'
+import type { ActorAddress, Exchange } from '#actor-model/contract'
 import type { EtcdAdminReply, EtcdAdminRequest, EtcdSnapshotChunk, EtcdSnapshotRequest } from './etcd-admin.ts'
 
 /** The keys in [key, rangeEnd). Without `rangeEnd` it is the single key; with `'\0'`, every key from `key` on. */

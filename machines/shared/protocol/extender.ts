@@ -3,8 +3,8 @@
  * An extender is an external HTTP service at the address `extender/workstation/<url>`, implemented by a gateway in live
  * mode or by a custom machine.
  */
-import type { Duration } from '#runtime/actor/contract'
-import { type Callee, defineActor, type Exchange, type Recipient } from '#runtime/actor/contract'
+import type { Duration } from '#actor-model/contract'
+import { type Callee, defineActor, type Exchange, type Recipient } from '#actor-model/contract'
 import type { ApiServerAddress, UserInfo } from './api.ts'
 import type { Pod } from './objects.ts'
 

@@ -1,5 +1,5 @@
 /** What is assumed about hosts outside the cluster. Clients report the assumption `external-host`. */
-import type { Effect } from '#runtime/actor/contract'
+import type { Effect } from '#actor-model/contract'
 import type { DnsQuery, DnsResponse } from './network.ts'
 import { addPacketHop, type Packet, replyToPacket } from './packet.ts'
 

@@ -1,6 +1,6 @@
 /** Messages between a controller and a system outside Kubernetes that the user has defined. */
 import type { EventObject } from 'xstate'
-import type { ActorAddress, Exchange } from '#runtime/actor/contract'
+import type { ActorAddress, Exchange } from '#actor-model/contract'
 import type { UserInfo } from './api.ts'
 import type { CallClass } from './packet.ts'
 

@@ -1,5 +1,5 @@
 /** The `network-client` machine, as a component outside the nodes uses it for one HTTP request. */
-import { defineActor, type Recipient } from '#runtime/actor/contract'
+import { defineActor, type Recipient } from '#actor-model/contract'
 import type { ResolverConfig } from './network.ts'
 import type { HttpMessage, NetworkHop, Packet, PacketPayload } from './packet.ts'
 

@@ -1,5 +1,5 @@
 /** An HTTP request from a program in a pod to the Kubernetes API. */
-import type { Recipient } from '#runtime/actor/contract'
+import type { Recipient } from '#actor-model/contract'
 import type { ApiServerAddress } from './api.ts'
 import type { Connection } from './network.ts'
 import type { Packet, PacketReply } from './packet.ts'

@@ -3,7 +3,7 @@
  * costs about as much as the step. Properties that span several actors or a period of time are checked at cluster
  * level.
  */
-import type { Address, Effect } from '#runtime/actor/contract'
+import type { Address, Effect } from '#actor-model/contract'
 
 /** One transition of one actor, as passed to an invariant. */
 export interface ActorTransitionToCheck<Context = unknown> {

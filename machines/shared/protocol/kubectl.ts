@@ -1,6 +1,7 @@
 /** The commands of the simulated kubectl, and their results. */
+
+import { type Address, defineActor, defineChildActor, type Recipient } from '#actor-model/contract'
 import { joinShellWords } from '#base/encoding/shell-words'
-import { type Address, defineActor, defineChildActor, type Recipient } from '#runtime/actor/contract'
 import type { ApiResponse, ApiServerAddress, Status, UserInfo } from './api.ts'
 import type { ApiObject, ResourceName } from './objects.ts'
 

@@ -1,7 +1,7 @@
 /** The inputs of the kubelet's actors and the messages between them. */
 
-import { type ActorAddress, defineActor, type Exchange, type Recipient } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { type ActorAddress, defineActor, type Exchange, type Recipient } from '#actor-model/contract'
 import type { ApiServerAddress, UserInfo } from './api.ts'
 import type { EventRecorderAddress, InformerCacheChanged } from './cache.ts'
 import type { RuntimeAddress } from './container-runtimes.ts'

@@ -1,5 +1,5 @@
 /** Messages between the node, lease and pod stage actors of the kwok controller. */
-import { defineActor } from '#runtime/actor/contract'
+import { defineActor } from '#actor-model/contract'
 import type { ApiServerAddress, UserInfo } from './api.ts'
 import type { InformerCacheChanged } from './cache.ts'
 import type { Node, Pod } from './objects.ts'

@@ -1,5 +1,5 @@
 /** Messages between containers, the logging agents and the log store. */
-import { defineActor, type Exchange } from '#runtime/actor/contract'
+import { defineActor, type Exchange } from '#actor-model/contract'
 import type { LogLine } from './workload.ts'
 
 /** The container that wrote a log. */

@@ -1,6 +1,6 @@
 /** DNS records, connection headers, and direct HTTP calls to an actor. The data path is in `packet.ts`. */
 
-import type { Callee } from '#runtime/actor/contract'
+import type { Callee } from '#actor-model/contract'
 import type { core, EndpointSlice, Service } from './objects.ts'
 
 export type DnsRecordType = 'A' | 'AAAA' | 'SRV' | 'CNAME' | 'PTR' | 'TXT'

@@ -1,5 +1,5 @@
 /** Messages about resource usage, eviction and graceful node shutdown. */
-import { defineActor } from '#runtime/actor/contract'
+import { defineActor } from '#actor-model/contract'
 import type { Pod } from './objects.ts'
 
 /** Usage that was declared or that a script caused. It never includes an assumption. */

@@ -2,7 +2,7 @@
  * The programs that this thread has loaded, by hash. Options, snapshots, recordings and jobs hold only references, so
  * no data can make a cluster run code that the user has not loaded.
  */
-import { UsageError } from '#runtime/actor/contract'
+import { UsageError } from '#actor-model/contract'
 import type { Program, ProgramFactory, ProgramReference } from './program.ts'
 
 type LoadedProgram = Program & { readonly createInstance: ProgramFactory }

@@ -2,7 +2,7 @@
  * Messages between etcd members, named as in etcd's raft library (raftpb). They are one-way and may be lost with the
  * connection; the sender retransmits when needed.
  */
-import { type ActorAddress, type Address, defineActor, type Exchange } from '#runtime/actor/contract'
+import { type ActorAddress, type Address, defineActor, type Exchange } from '#actor-model/contract'
 import type {
   CompactRequest,
   DeleteRangeRequest,

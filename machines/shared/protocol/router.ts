@@ -1,5 +1,5 @@
 /** The protocol of the router that connects all hosts. */
-import { defineActor } from '#runtime/actor/contract'
+import { defineActor } from '#actor-model/contract'
 import type { ApiServerAddress } from './api.ts'
 import type { NetworkRoute, Packet, RoutesWritten } from './packet.ts'
 

@@ -1,5 +1,5 @@
 /** The segments of an open TCP connection. They go directly from end to end, where partitions and faults still apply. */
-import { type Address, type Effect, send } from '#runtime/actor/contract'
+import { type Address, type Effect, send } from '#actor-model/contract'
 import { createPacket, type Packet, type PacketPayload, type SocketPeer } from './packet.ts'
 
 export type Segment = Packet & { readonly payload: Extract<PacketPayload, { kind: 'segment' }> }

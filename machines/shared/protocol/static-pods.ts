@@ -1,5 +1,5 @@
 /** Static pods, which a kubelet runs from its manifest directory, and the mirror pods that show them in the API. */
-import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
+import type { RecordDiagnosticNoteEffect } from '#actor-model/contract'
 import type { ApiObject, Pod } from './objects.ts'
 
 /** On a mirror pod, the UID of its static pod. */

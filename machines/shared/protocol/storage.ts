@@ -1,6 +1,7 @@
 /** The messages between CSI drivers, nodes and the storage system that holds the data of remote volumes. */
-import { defineActor, type Exchange } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { defineActor, type Exchange } from '#actor-model/contract'
 import type { VolumeSource } from './cri/containers.ts'
 import type { VolumeChanged, VolumeFile } from './workload.ts'
 

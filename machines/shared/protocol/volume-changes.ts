@@ -1,6 +1,7 @@
 /** Keeps the copies of a volume equal. See docs/decisions/0081-copies-of-a-volume-change-at-once.md. */
-import { type Address, atOnce, type Effect, send } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { type Address, atOnce, type Effect, send } from '#actor-model/contract'
 import type { VolumeChanged, VolumeFile } from './workload.ts'
 
 type Files = SortedMap<VolumeFile>

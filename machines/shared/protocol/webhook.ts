@@ -1,5 +1,5 @@
 /** Admission and conversion webhooks: the functions that implement them, and the messages for real HTTPS servers. */
-import type { Callee } from '#runtime/actor/contract'
+import type { Callee } from '#actor-model/contract'
 import type { Status } from './api.ts'
 import type { ApiObject } from './objects.ts'
 

@@ -3,7 +3,7 @@
  * so a replay produces an identical log.
  */
 
-import type { Address } from '../../actor/contract.ts'
+import type { Address } from '#actor-model/contract'
 import type { ActorSystem, RecordedExternalOperation } from '../actor-system.ts'
 
 export const RECORDING_VERSION = 4

@@ -1,6 +1,6 @@
 /** The texts around the rows of a sequence diagram, which all formats share: times, headings, the caption and the key. */
 
-import { formatElapsedTime, formatVirtualTime } from '../../base/options/duration.ts'
+import { formatElapsedTime, formatVirtualTime } from '#actor-model/options/duration'
 import { formatNameKey } from '../name-key.ts'
 import type { SequenceDiagram, SequenceMessage } from '../sequence.ts'
 

@@ -1,5 +1,5 @@
 /** Rewrites the guards of a decision, which is the list of transitions that one state has for one event. */
-import { groupBy } from '../../base/collections.ts'
+import { groupBy } from '#actor-model/base/collections'
 import type { Statechart, StatechartTransition } from './model.ts'
 
 const ORDINAL = /^\d+(st|nd|rd|th): /

@@ -1,5 +1,5 @@
 /** Words the footnote for lost and timed-out requests, which almost every state that sends a request handles. */
-import { groupBy } from '../../base/collections.ts'
+import { groupBy } from '#actor-model/base/collections'
 import type { StatechartTransition } from './model.ts'
 
 const LOST_EVENT = 'call.lost'

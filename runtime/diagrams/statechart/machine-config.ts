@@ -1,6 +1,6 @@
 /** Converts a machine to a JSON configuration that XState's `createMachine` accepts. */
 import type { AnyStateNode, AnyTransitionDefinition } from 'xstate'
-import { mapValues } from '../../base/collections.ts'
+import { mapValues } from '#actor-model/base/collections'
 import { formatActions, formatGuard, formatInvocation } from './model.ts'
 
 /** Guards, actions and invoked actors become names, to be supplied with `machine.provide`. Context is omitted. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { scenario } from 'kube-orrery'
 import { runScenario } from 'kube-orrery/testing'
 import { parseAllDocuments } from 'yaml'
-import { formatFailure } from '#cli/runs/verdict'
+import { formatFailure } from '#cli/testing/runs/verdict'
 import type { ApiObject } from '#protocol/objects'
 
 export type Manifests = readonly ApiObject[]

@@ -1,5 +1,5 @@
 /** The bugs of the catalogue and the independent ones, and how a search must report each. The search never sees these lists. */
-import type { Fault } from '#faults/kinds'
+import type { Fault } from '#runtime/faults/kinds'
 
 export interface Bug {
   /** The name of the scenario's file. */

@@ -1,6 +1,6 @@
 /** Searches one bug of the catalogue with `orrery test`, in a process of its own. */
 import { x } from 'tinyexec'
-import type { SearchVerdict } from '#testing/search/search'
+import type { SearchVerdict } from '#runtime/testing/search/search'
 import { type Bug, CATALOGUE } from './catalogue.ts'
 
 export const VERSIONS = ['faulty', 'repaired'] as const

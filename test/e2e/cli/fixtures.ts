@@ -1,7 +1,7 @@
 /** Inputs and assertions that the cases of several commands share. */
 
 import { expect } from 'vitest'
-import type { TraceChunk } from '#inspection/trace/trace'
+import type { TraceChunk } from '#runtime/inspection/trace/trace'
 import { makePod } from '#test/support/make-pod'
 import { listTracedObjects, readPageTrace } from '#test/support/report-page'
 import type { Assertion, Case } from './case.ts'

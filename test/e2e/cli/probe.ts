@@ -2,7 +2,7 @@
  * Describes the cluster that a command has built. Each command prints something else, and some print too little to show
  * every option, so a config file watches the library and writes the same description for all.
  */
-import type { ResourceTypes } from '#cluster-core/queries/resource-types'
+import type { ResourceTypes } from '#runtime/cluster-state/queries/resource-types'
 import type { Invocation } from './workspace.ts'
 
 const RESOURCES = ['nodes', 'pods', 'services', 'configmaps', 'secrets'] as const

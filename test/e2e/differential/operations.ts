@@ -2,6 +2,8 @@
  * Generates seeded random etcd requests of every type and with every option. The key space is small so that requests
  * interact.
  */
+
+import { deriveRandom } from '#actor-model/contract'
 import type {
   EtcdRequest,
   KeyRange,
@@ -11,7 +13,6 @@ import type {
   TxnOperation,
   TxnRequest,
 } from '#protocol/etcd'
-import { deriveRandom } from '#runtime/actor/contract'
 
 const KEYS = ['a', 'aa', 'ab', 'b', 'ba', 'd/1', 'd/2', 'd/3']
 const RANGE_ENDS = ['', '', '', 'b', 'c', 'd0', '\0', 'a']

@@ -3,7 +3,7 @@
  * comparison as for the simulation. Known version differences are listed here.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { poll } from '#cli/real-cluster/worker/waiting'
+import { poll } from '#cli/testing/real-cluster/worker/waiting'
 import type { EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
 import type { EtcdHttpClient } from '#test/support/etcd/gateway/http-client'
 import { etcdResponseToJson, parseEtcdGatewayRequest } from '#test/support/etcd/gateway/server'

@@ -5,7 +5,7 @@ import { get } from 'node:https'
 import { json, text } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
 import { expect, it, onTestFinished } from 'vitest'
-import { type RunningServer, startServer } from '#cli/library/node'
+import { type RunningServer, startServer } from '#cli/public-api/node'
 
 const open = async ({ url, tls }: RunningServer, path: string): Promise<IncomingMessage> =>
   (await once(get(`${url}${path}`, tls), 'response'))[0]

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { request } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { expect, it, onTestFinished } from 'vitest'
-import { startServer } from '#cli/library/node'
+import { startServer } from '#cli/public-api/node'
 import { register } from '#test/support/fixtures/webhooks'
 
 it.each(['//validate', '/a/.././validate/'])('calls /validate for a webhook with the path %s', async (path) => {

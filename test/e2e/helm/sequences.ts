@@ -1,5 +1,5 @@
 /** Generates sequences of Helm commands for the oracle's chart, with kubectl commands in between. */
-import { deriveRandom } from '#runtime/actor/contract'
+import { deriveRandom } from '#actor-model/contract'
 
 const CHART = 'test/e2e/helm/oracle-chart'
 const LENGTH = 7

@@ -1,7 +1,7 @@
 import { chromium } from 'playwright-core'
 import { expect, test } from 'vitest'
-import { findLifecycleMachine } from '#inspection/lifecycle/machines'
-import { drawStatechart } from '#machines/diagrams'
+import { findLifecycleMachine } from '#runtime/inspection/lifecycle/machines'
+import { drawStatechart } from '#runtime/public-api/diagrams'
 import { CHROMIUM } from '#test/support/chromium'
 import { listShapes } from '#test/support/slide-geometry'
 

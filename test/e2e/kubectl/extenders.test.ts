@@ -2,8 +2,8 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { createCluster } from '#runtime/cluster/create'
 import { KubectlSession } from '#test/support/kubectl/session'
 
 const requests: { readonly verb: string; readonly body: Record<string, unknown> }[] = []

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { InvalidInputError } from '#cli/common/errors'
 import { serveCluster } from '#cli/serve/serve-cluster'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 const cluster = createCluster({ nodes: 0 })
 const fail = (error: unknown): void => {

@@ -10,10 +10,10 @@ import { getJwtSignedContent, replaceJwtSignature } from '#api/authentication/jw
 import { readSecretToken, SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
 import { type CertificateRequest, parseCertificateRequest } from '#api/authentication/x509'
 import { readKubeconfig } from '#cli/serve/kubeconfig'
-import { createCluster } from '#cluster/create'
-import { issueCertificate } from '#control-plane/kube-controller-manager/controllers/certificates/authority'
+import { issueCertificate } from '#machines/control-plane/kube-controller-manager/controllers/certificates/authority'
 import type { Secret } from '#protocol/objects'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { createCluster } from '#runtime/cluster/create'
 import { getRecordedSigningRequest } from '#test/support/certificates/recording'
 import { KubectlSession } from '#test/support/kubectl/session'
 

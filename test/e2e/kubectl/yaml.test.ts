@@ -1,13 +1,13 @@
 /** Every parser of YAML reads values that are indented too little as the real kubectl does, and refuses what it refuses. */
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
+import { tryCall } from '#actor-model/base/try-call'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
-import { resolveClusterOptions } from '#cluster-core/options/options'
-import { parseYamlBody } from '#control-plane/kube-apiserver/http/yaml/parse'
+import { parseYamlBody } from '#machines/control-plane/kube-apiserver/http/yaml/parse'
 import { readManifests, readUnvalidatedManifests } from '#manifests/manifests'
-import { tryCall } from '#runtime/base/try-call'
+import { resolveClusterOptions } from '#runtime/cluster-state/options/options'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 
 const PROFILE = getApiProfile(resolveFeatures(resolveClusterOptions({})))

@@ -10,14 +10,14 @@ import { cpSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { buildSync } from 'esbuild'
 import { beforeAll, beforeEach, describe, test } from 'vitest'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import type { SearchVerdict } from '#runtime/testing/search/search'
+import type { FaultCoverage } from '#runtime/testing/search/systematic/coverage'
 import { findOnPath } from '#test/support/find-on-path'
 import { buildGoOperator, GO_OPERATOR_SOURCE } from '#test/support/go-operator'
 import { type InstalledPackage, installPackage } from '#test/support/installed-package'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { IS_SOAK, sampleRows } from '#test/support/soak'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import type { SearchVerdict } from '#testing/search/search'
-import type { FaultCoverage } from '#testing/search/systematic/coverage'
 
 const SEARCHES = Array.from({ length: Number(process.env['ORRERY_OPERATOR_SEARCHES'] ?? 1) }, (_, i) => i + 1)
 /** Vitest runs five searches at once, so the longest comes first. */

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Relay } from '#cli/operator/relay'
+import { Relay } from '#cli/testing/operator/relay'
 import { isAlive } from './fixtures.ts'
 
 test('a relay whose command has failed leaves no process or directory behind', { timeout: 120_000 }, async () => {

@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { formatDiagnostics } from '#machines/testing'
+import { formatDiagnostics } from '#runtime/public-api/testing'
 import { BUGS, hasRightCause } from '#test/bench/bugs/catalogue'
 import { SEARCH_TIMEOUT_MS, searchBug } from '#test/bench/bugs/search'
 import { installPackage } from '#test/support/installed-package'

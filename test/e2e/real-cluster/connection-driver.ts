@@ -1,10 +1,10 @@
 /** Uses a `RealConnection` directly, without the checks that a `Cluster` makes first. */
-import { connectToRealCluster } from '#cli/real-cluster/connect'
-import type { ConnectionLimits } from '#cli/real-cluster/protocol'
-import type { AdminRequest } from '#cluster/commands/command-effects'
-import { splitWords } from '#cluster/commands/split-words'
-import type { DiscoveredResource, TimedRealEvent } from '#cluster/real-connection/connection'
+import { connectToRealCluster } from '#cli/testing/real-cluster/connect'
+import type { ConnectionLimits } from '#cli/testing/real-cluster/protocol'
 import type { KubectlCommandLine } from '#protocol/kubectl'
+import type { AdminRequest } from '#runtime/cluster/commands/command-effects'
+import { splitWords } from '#runtime/cluster/commands/split-words'
+import type { DiscoveredResource, TimedRealEvent } from '#runtime/cluster/real-connection/connection'
 
 /** A busy machine can delay any answer, so a silence counts as an outage only in the tests that ask for that. */
 const TEST_LIMITS = { outageMs: Infinity, finalizerWaitMs: 0 }

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
-import { splitWords } from '#cluster/commands/split-words'
+import { splitWords } from '#runtime/cluster/commands/split-words'
 import { canIsolate, toUnshareArguments } from '#test/support/real-kubernetes'
 
 export const RELEASE = '1.34.3'

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type RunningServer, startServer } from '#cli/serve/start-server'
-import type { Fault } from '#faults/kinds'
+import type { Fault } from '#runtime/faults/kinds'
 import { CONFIG_MAPS, createClient } from './client.ts'
 
 let server: RunningServer

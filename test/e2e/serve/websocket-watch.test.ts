@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type ClientOptions, WebSocket } from 'ws'
 import { type RunningServer, startServer } from '#cli/serve/start-server'
-import { listWatchedResources } from '#faults/kinds/clients'
+import { listWatchedResources } from '#runtime/faults/kinds/clients'
 import { CONFIG_MAPS, createClient } from './client.ts'
 
 let server: RunningServer

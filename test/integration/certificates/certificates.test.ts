@@ -7,10 +7,10 @@ import { X509Certificate } from '@peculiar/x509'
 import { expect, test } from 'vitest'
 import { SIGNING_REQUESTS, type SigningRequest } from '#api/authentication/x509'
 import { generateClusterCertificates } from '#cli/serve/certificates'
-import { createCluster } from '#cluster/create'
-import { SIMULATION_AUTHORITY_KEY } from '#control-plane/kube-controller-manager/controllers/certificates/authority'
+import { SIMULATION_AUTHORITY_KEY } from '#machines/control-plane/kube-controller-manager/controllers/certificates/authority'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 import { CERTIFICATE_RECORDING as recording } from '#test/support/certificates/recording'
 
 const cluster = createCluster({ nodes: 0 })

@@ -1,10 +1,10 @@
 /** The cluster autoscaler in a whole cluster. Its unit tests have the rules, and `npm run reference` the recordings. */
 
 import { describe, expect, test } from 'vitest'
-import { type Cluster, type ClusterOptions, createCluster, type NodePool, scenario } from '#machines/index'
 import { CLUSTER_AUTOSCALER_ADDRESS, TO_BE_DELETED_TAINT } from '#protocol/cluster-autoscaler'
+import { type Cluster, type ClusterOptions, createCluster, type NodePool, scenario } from '#runtime/public-api/index'
+import { runScenario } from '#runtime/testing/scenario/scenario'
 import { countSteps } from '#test/support/step-count'
-import { runScenario } from '#testing/scenario/scenario'
 
 const toOptions = (pool: Partial<NodePool> = {}, options: ClusterOptions = {}): ClusterOptions => ({
   cloud: 'gcp',

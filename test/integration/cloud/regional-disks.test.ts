@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 const PROVISIONERS = { gcp: 'pd.csi.storage.gke.io', azure: 'disk.csi.azure.com' }
 

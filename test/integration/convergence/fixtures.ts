@@ -1,9 +1,9 @@
 /** The convergence test fixture of each controller, by controller name. Every controller must have one. */
 
-import { csiRegistrations } from '#addons/csi/index'
-import { localPathProvisionerRegistrations } from '#addons/local-path-provisioner/index'
-import { cloudControllers } from '#cloud/cloud-controller-manager/index'
-import { builtInControllers } from '#control-plane/kube-controller-manager/controllers/index'
+import { csiRegistrations } from '#machines/addons/csi/index'
+import { localPathProvisionerRegistrations } from '#machines/addons/local-path-provisioner/index'
+import { cloudControllers } from '#machines/cloud/cloud-controller-manager/index'
+import { builtInControllers } from '#machines/control-plane/kube-controller-manager/controllers/index'
 import type { ConvergenceTest } from '#test/support/convergence/types'
 import { hpaFixture } from './fixtures/autoscalers.ts'
 import { CERTIFICATE_FIXTURES } from './fixtures/certificates.ts'

@@ -1,5 +1,5 @@
 /** Cases in which Kubernetes v1.32 itself does not converge. The simulator reproduces them. */
-import type { Counterexample } from '#testing/search/search'
+import type { Counterexample } from '#runtime/testing/search/search'
 
 export interface KnownConvergenceFailure {
   readonly controller: string

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type Cluster, createCluster, type ImageBehaviour } from '#machines/index'
+import { type Cluster, createCluster, type ImageBehaviour } from '#runtime/public-api/index'
 import { createCallChain, sendThroughChain } from '#test/bench/dependencies'
 import { countRestarts, createService, deployServices } from '#test/support/services'
 

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import type { Cluster } from '#machines/index'
+import type { Cluster } from '#runtime/public-api/index'
 import { createService, deployServices } from '#test/support/services'
 
 let deployed: Cluster

@@ -1,7 +1,7 @@
 /** Skipping idle time hides no failure of a dependency. */
 import { expect, test } from 'vitest'
-import { type ImageBehaviour, scenario } from '#machines/index'
-import { runScenario } from '#machines/testing'
+import { type ImageBehaviour, scenario } from '#runtime/public-api/index'
+import { runScenario } from '#runtime/public-api/testing'
 import { countRestarts, createService, deployServices } from '#test/support/services'
 import { IS_SOAK, sampleRows } from '#test/support/soak'
 

@@ -1,6 +1,6 @@
 /** A profile with `dependsOn` has the outages and restarts of a Node.js program that makes the same calls. */
 import { beforeAll, expect, test } from 'vitest'
-import type { Cluster, ImageBehaviour } from '#machines/index'
+import type { Cluster, ImageBehaviour } from '#runtime/public-api/index'
 import { loadSource } from '#test/support/program-instance'
 import { countRestarts, createService, deployServices } from '#test/support/services'
 import { sampleRows } from '#test/support/soak'

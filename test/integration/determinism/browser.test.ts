@@ -24,7 +24,7 @@ afterAll(async () => {
 test('a browser produces the same log as Node, and refuses programs', async (context) => {
   skipUnlessInstalled(context, 'Chromium', CHROMIUM !== undefined)
   const entry = {
-    'kube-orrery': 'machines/index.ts',
+    'kube-orrery': 'runtime/public-api/index.ts',
     scenario: 'test/integration/determinism/shop-scenario.ts',
     log: 'runtime/actor-system/inspect/log.ts',
   }

@@ -2,12 +2,12 @@
 
 import { expect, test } from 'vitest'
 import { machineCatalog } from '#machines/catalogue'
-import { type Cluster, createCluster } from '#machines/index'
-import type { TrafficContext } from '#node/workload/network/traffic'
+import type { TrafficContext } from '#machines/container/network/traffic'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
+import { BUILT_IN_SAMPLE_RUNS } from '#runtime/testing/graph/runs/index'
 import { runKwokScenario } from '#test/support/kwok-scenario'
 import { MachineCoverage } from '#test/support/machine-coverage'
 import { runSchedulerExtensionsScenario } from '#test/support/scheduler-extensions-scenario'
-import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
 import { HTTP_CLIENT_ADDRESS, runFullClusterScenario } from './full-cluster-scenario.ts'
 
 const coverage = new MachineCoverage()

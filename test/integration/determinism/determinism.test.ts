@@ -1,9 +1,9 @@
 /** Checks that the same inputs produce a byte-identical log, however the simulation is run. */
 import { beforeAll, expect, test } from 'vitest'
-import { decodeReplayToken, encodeReplayToken } from '#cli/runs/token'
-import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
+import { decodeReplayToken, encodeReplayToken } from '#cli/testing/runs/token'
 import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { type Cluster, type ClusterOptions, createCluster } from '#runtime/public-api/index'
 import { IS_SOAK } from '#test/support/soak'
 import { createLogHasher, hashShopScenarioLog, SHOP_MANIFESTS, simulatorLibrary } from './digest.ts'
 import { runShopScenario, SHOP_CLUSTER_OPTIONS } from './shop-scenario.ts'

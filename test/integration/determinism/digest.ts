@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { createCluster } from '#machines/index'
 import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
+import { createCluster } from '#runtime/public-api/index'
 import { runShopScenario, type ShopScenarioOptions } from './shop-scenario.ts'
 
 const SHOP = fileURLToPath(new URL('../../../docs/examples/shop', import.meta.url))

@@ -1,5 +1,5 @@
 /** A long scenario on the shop example that involves every component, used to measure coverage by cluster runs. */
-import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
+import { type Cluster, type ClusterOptions, createCluster } from '#runtime/public-api/index'
 import { runCustomResourceScenario } from '#test/support/custom-resource-scenario'
 import { runEphemeralVolumeScenario } from '#test/support/ephemeral-volume-scenario'
 import { GUEST_NAMESPACE_MANIFEST, GUEST_RESOURCE_MANIFESTS } from '#test/support/guest-namespace'

@@ -1,12 +1,12 @@
 /** Nothing that one cluster does may be visible to another cluster, or to a machine that runs outside any cluster. */
 import { expect, test } from 'vitest'
-import { createFakeNode } from '#addons/kwok/fake-node'
+import { currentEventDeliveryMetadata } from '#actor-model/contract'
+import { withEventDeliveryMetadata } from '#actor-model/with-delivery'
 import { leaderElectorMachine } from '#client/leader-election/leader-elector'
-import { createCluster } from '#cluster/create'
-import { applyInitialEtcdMember, EMPTY_ETCD_REPLICATED_STATE } from '#control-plane/etcd/apply'
-import { currentEventDeliveryMetadata } from '#runtime/actor/contract'
-import { withEventDeliveryMetadata } from '#runtime/actor/with-delivery'
-import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/engines/interpreter'
+import { createFakeNode } from '#machines/addons/kwok/fake-node'
+import { applyInitialEtcdMember, EMPTY_ETCD_REPLICATED_STATE } from '#machines/control-plane/etcd/apply'
+import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/actor-system/engines/interpreter'
+import { createCluster } from '#runtime/cluster/create'
 
 test('a standalone leader elector does not read the clock of a cluster', () => {
   const createLease = () => {

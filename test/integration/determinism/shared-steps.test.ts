@@ -3,8 +3,8 @@
 import { describe, expect, test } from 'vitest'
 import { assign, createMachine } from 'xstate'
 import { filterText, withRedactor } from '#cli/output/filter'
-import { SecretRedactor } from '#inspection/redaction/redact'
-import { type Cluster, type ClusterOptions, createCluster, defineController } from '#machines/index'
+import { SecretRedactor } from '#runtime/inspection/redaction/redact'
+import { type Cluster, type ClusterOptions, createCluster, defineController } from '#runtime/public-api/index'
 import { createService } from '#test/support/services'
 import { countComputedSteps } from '#test/support/step-count'
 

@@ -2,8 +2,9 @@
  * A short scenario whose log is compared across environments: Node and browser, original and replay, interpreted and
  * compiled. The library is passed in so that this file runs unchanged in a browser.
  */
-import type { Cluster, ClusterOptions, createCluster } from '#machines/index'
+
 import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { Cluster, ClusterOptions, createCluster } from '#runtime/public-api/index'
 
 export interface SimulatorLibrary {
   readonly createCluster: typeof createCluster

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { defineController } from '#cluster/controller-runtime/define-controller'
-import { createCluster } from '#cluster/create'
-import { createArchitectureView } from '#inspection/pictures/architecture'
-import { recordTrace } from '#inspection/recording/recorder'
+import { defineController } from '#runtime/cluster/controller-runtime/define-controller'
+import { createCluster } from '#runtime/cluster/create'
+import { createArchitectureView } from '#runtime/inspection/pictures/architecture'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
 
 test.each([
   ['kindnet', 'kindnetd'],

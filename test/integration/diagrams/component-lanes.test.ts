@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { defineController } from '#cluster/controller-runtime/define-controller'
-import { createCluster } from '#cluster/create'
-import { getComponentStatus } from '#inspection/summaries/component-status'
-import type { ClusterTrace } from '#inspection/trace/trace'
-import { drawTimeline, recordTrace } from '#machines/diagrams'
+import { defineController } from '#runtime/cluster/controller-runtime/define-controller'
+import { createCluster } from '#runtime/cluster/create'
 import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
+import { getComponentStatus } from '#runtime/inspection/summaries/component-status'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
+import { drawTimeline, recordTrace } from '#runtime/public-api/diagrams'
 
 function readLanes(trace: ClusterTrace, actors?: readonly string[]): Record<string, string[]> {
   const { sections } = JSON.parse(drawTimeline(trace, { actors, format: 'json' })) as TimelineDiagram

@@ -1,10 +1,10 @@
 /** Compares the table of components with the actors of running clusters. */
 import { beforeAll, expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import { machineCatalog } from '#machines/catalogue'
 import { COMPONENTS, type Component, findComponentOfActor, isPlumbing } from '#machines/components'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
+import { createCluster } from '#runtime/cluster/create'
+import { BUILT_IN_SAMPLE_RUNS } from '#runtime/testing/graph/runs/index'
 
 /** The addresses at which each machine ran, by component, and then by machine and process. */
 const observed = new Map(COMPONENTS.map(({ name }) => [name, new Map<string, Map<string, Set<string>>>()]))

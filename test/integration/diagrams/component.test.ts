@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { getComponentMachine } from '#cluster/statecharts/draw-component'
 import { COMPONENTS, findComponent } from '#machines/components'
-import { drawStatechart } from '#machines/diagrams'
+import { getComponentMachine } from '#runtime/cluster/statecharts/draw-component'
 import { layoutComponentFlow, renderComponentSvg } from '#runtime/diagrams/component'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
+import { drawStatechart } from '#runtime/public-api/diagrams'
 import { findSlideDefects, listShapes } from '#test/support/slide-geometry'
 
 const readText = (svg: string): string =>

@@ -1,16 +1,16 @@
 /** The pictures of containers and finished pods agree with what a kubelet reports. */
 import { expect, test } from 'vitest'
 import { initialTransition, transition } from 'xstate'
-import { createCluster } from '#cluster/create'
-import { summarizeObject } from '#inspection/application/ownership'
-import { containerLifecycleMachine as machine } from '#inspection/lifecycle/machines'
-import { listPodLanes } from '#inspection/pictures/object-lanes'
-import { selectSequence } from '#inspection/pictures/sequence'
-import { recordTrace } from '#inspection/recording/recorder'
-import { summarizeHosts } from '#inspection/summaries/hosts'
-import { parseRevision } from '#inspection/trace/objects'
 import type { core, Pod } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
+import { summarizeObject } from '#runtime/inspection/application/ownership'
+import { containerLifecycleMachine as machine } from '#runtime/inspection/lifecycle/machines'
+import { listPodLanes } from '#runtime/inspection/pictures/object-lanes'
+import { selectSequence } from '#runtime/inspection/pictures/sequence'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
+import { summarizeHosts } from '#runtime/inspection/summaries/hosts'
+import { parseRevision } from '#runtime/inspection/trace/objects'
 
 const container = (image: string, fields = {}) => ({ name: image, image, ...fields })
 const SPECS = {

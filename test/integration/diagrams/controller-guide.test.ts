@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { drawStatechart } from '#machines/diagrams'
+import { drawStatechart } from '#runtime/public-api/diagrams'
 import { diskAgent } from '../../../docs/examples/statechart-controllers/disk-agent.ts'
 
 test('the guide to controllers shows the present code and picture of the disk agent', { tags: 'update' }, async () => {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { createStatechartRunOverlay, drawSequence, drawStatechart, recordTrace } from '#machines/diagrams'
-import { createCluster } from '#machines/index'
-import { schedulerMachine } from '#machines/machines'
 import { createMainFlowView } from '#runtime/diagrams/statechart/flow'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
+import { createStatechartRunOverlay, drawSequence, drawStatechart, recordTrace } from '#runtime/public-api/diagrams'
+import { createCluster } from '#runtime/public-api/index'
+import { schedulerMachine } from '#runtime/public-api/machines'
 
 const cluster = createCluster({ nodes: 5 })
 const trace = recordTrace(cluster, () => {

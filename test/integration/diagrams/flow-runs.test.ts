@@ -1,15 +1,15 @@
 import { assert, expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import { listChanges } from '#inspection/changes/changes'
-import { recordTrace } from '#inspection/recording/recorder'
-import { findReportedSyncFailure } from '#inspection/summaries/failed-sync'
-import type { RecordedTrace } from '#inspection/trace/trace'
 import { builtInMachines } from '#machines/catalogue'
+import { createCluster } from '#runtime/cluster/create'
 import { findMainFlow } from '#runtime/diagrams/statechart/fit'
 import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
+import { listChanges } from '#runtime/inspection/changes/changes'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
+import { findReportedSyncFailure } from '#runtime/inspection/summaries/failed-sync'
+import type { RecordedTrace } from '#runtime/inspection/trace/trace'
+import { buildPod } from '#runtime/testing/graph/manifests'
 import { FLOW_STORIES } from '#test/support/picture-oracle/flow-stories'
 import { type FlowPicture, findWrongFlows, listFlowPictures } from '#test/support/picture-oracle/main-flows'
-import { buildPod } from '#testing/graph/manifests'
 
 const booted = createCluster({ nodes: 1 })
 

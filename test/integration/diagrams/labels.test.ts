@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import type { StateChange } from '#inspection/lifecycle/history'
 import { renderEdgeLabel } from '#runtime/diagrams/statechart/labels'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createStatechartView } from '#runtime/diagrams/statechart/view'
-import { ObservedLifecycle } from '#testing/lifecycle/observe'
+import type { StateChange } from '#runtime/inspection/lifecycle/history'
+import { ObservedLifecycle } from '#runtime/testing/lifecycle/observe'
 
 test('events, guards and timers keep their styles across lines', () => {
   const svg = renderEdgeLabel(['pay [items[0] is', 'free] / ship;', 'after 5 s', '(retry);', 'look after'], {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { enableHelm } from '#cli/helm/program'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 import { createTempDirectory } from '#test/support/cli'
 import { isHelmInstalled, writeChartOf } from '#test/support/helm'
 import { checkComponentStates } from '#test/support/picture-oracle/component-states'

@@ -1,9 +1,11 @@
 /** Every filter of a run applies to every view of it. */
 
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import { listNotes } from '#inspection/changes/notes'
-import { createArchitectureView } from '#inspection/pictures/architecture'
+import type { PersistentVolumeClaim } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
+import { layoutStatechartView } from '#runtime/diagrams/statechart/layout'
+import { listNotes } from '#runtime/inspection/changes/notes'
+import { createArchitectureView } from '#runtime/inspection/pictures/architecture'
 import {
   createStatechartRunOverlay,
   drawArchitecture,
@@ -11,9 +13,7 @@ import {
   drawSequence,
   drawTimeline,
   recordTrace,
-} from '#machines/diagrams'
-import type { PersistentVolumeClaim } from '#protocol/objects'
-import { layoutStatechartView } from '#runtime/diagrams/statechart/layout'
+} from '#runtime/public-api/diagrams'
 import { makePod } from '#test/support/make-pod'
 
 const NOTE = `Another pod ${'follows the first one, and '.repeat(5)}becomes ready.`

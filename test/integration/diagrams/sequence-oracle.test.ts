@@ -1,9 +1,9 @@
 /** Plants errors in true sequence diagrams, to show that the picture oracle finds them. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import { selectSequence } from '#inspection/pictures/sequence'
-import { recordTrace } from '#inspection/recording/recorder'
+import { createCluster } from '#runtime/cluster/create'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
+import { selectSequence } from '#runtime/inspection/pictures/sequence'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { findWrongRows } from '#test/support/picture-oracle/sequence-rows'
 
 const cluster = createCluster({ nodes: 1 })

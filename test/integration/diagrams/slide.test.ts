@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { builtInMachines as machines } from '#machines/catalogue'
-import { drawStatechart, type SlideMeta } from '#machines/diagrams'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createSelectedStepsView } from '#runtime/diagrams/statechart/slide'
 import { createTextSlideView, layoutStatechartSlides } from '#runtime/diagrams/statechart/slide-layout'
 import { createStatechartView, listFocusableStates } from '#runtime/diagrams/statechart/view'
+import { drawStatechart, type SlideMeta } from '#runtime/public-api/diagrams'
 import { findSlideDefects } from '#test/support/slide-geometry'
 
 const createOrder = (slide?: SlideMeta) =>

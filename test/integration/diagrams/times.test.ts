@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import { formatExplanation } from '#inspection/explanations/format'
-import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
+import { createCluster } from '#runtime/cluster/create'
+import { formatExplanation } from '#runtime/inspection/explanations/format'
+import { drawSequence, drawTimeline, recordTrace } from '#runtime/public-api/diagrams'
 
 test('an instant reads the same in an error, an explanation and the pictures', () => {
   const cluster = createCluster({ nodes: 1 })

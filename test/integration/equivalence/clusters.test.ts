@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto'
 import { expect, onTestFinished, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { decodeReplayToken, encodeReplayToken } from '#cli/runs/token'
-import { createCluster } from '#cluster/create'
-import type { ResolvedClusterOptions } from '#cluster-core/options/options'
+import { decodeReplayToken, encodeReplayToken } from '#cli/testing/runs/token'
 import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
+import { createCluster } from '#runtime/cluster/create'
+import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
 
 const WEB = `
 apiVersion: apps/v1

@@ -6,7 +6,7 @@
 import { describe, expect, test } from 'vitest'
 import type { AnyStateMachine, EventObject } from 'xstate'
 import { machineCatalog } from '#machines/catalogue'
-import { listStateNodes } from '#runtime/statechart/coverage'
+import { listStateNodes } from '#runtime/actor-system/statechart/coverage'
 import { assertCompiledMatchesXState, type MachineSamples } from '#test/support/equivalence'
 import { sampleRows } from '#test/support/soak'
 import { recordMachineSamples } from './record-samples.ts'

@@ -5,13 +5,14 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import type { EventObject } from 'xstate'
+import { type EventDeliveryMetadata, getAddressHost } from '#actor-model/contract'
 import { buildGetRequest } from '#client/requests'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import { machineCatalog } from '#machines/catalogue'
 import type { ApiRequest } from '#protocol/api'
-import { type EventDeliveryMetadata, getAddressHost } from '#runtime/actor/contract'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/trace'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { BUILT_IN_SAMPLE_RUNS } from '#runtime/testing/graph/runs/index'
 import { runCustomResourceScenario } from '#test/support/custom-resource-scenario'
 import { runEphemeralVolumeScenario } from '#test/support/ephemeral-volume-scenario'
 import type { ActorHistory, MachineSamples } from '#test/support/equivalence'
@@ -20,7 +21,6 @@ import { runKwokScenario } from '#test/support/kwok-scenario'
 import { addOtherWorkloads, triggerPreemption } from '#test/support/other-workloads'
 import { runSchedulerExtensionsScenario } from '#test/support/scheduler-extensions-scenario'
 import { IS_SOAK } from '#test/support/soak'
-import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
 
 /** The samples by machine ID, and the delivery metadata of each sampled event. */
 export interface RecordedMachineSamples {

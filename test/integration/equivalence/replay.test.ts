@@ -9,8 +9,8 @@ import {
   SimulatedClock,
 } from 'xstate'
 import { getFeatures, resolveFeatures } from '#api/versions/features'
-import { createCluster } from '#machines/index'
-import { recordSamples } from '#testing/graph/record'
+import { createCluster } from '#runtime/public-api/index'
+import { recordSamples } from '#runtime/testing/graph/record'
 
 test('every actor takes the same steps in createActor', () => {
   const histories = new Map<object, [InspectedSnapshotEvent, ...InspectedSnapshotEvent[]]>()

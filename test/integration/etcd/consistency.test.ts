@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { listEtcdMembers } from '#cluster-core/topology/topology'
 import type { EtcdRequest } from '#protocol/etcd'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { listEtcdMembers } from '#runtime/cluster-state/topology/topology'
 import { checkEtcdHistory, recordEtcdHistories } from '#test/support/etcd/history/consistency'
 
 /** Runs `script` on a fork, and returns what is wrong with the history of its etcd. */

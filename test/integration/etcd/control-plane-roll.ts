@@ -1,12 +1,12 @@
 /** Replaces all three control planes under traffic, writes and random faults. */
 import { type Cluster, createCluster, scenario } from 'kube-orrery'
 import { expect } from 'vitest'
-import { generateRandomFaults, listDefaultFaultKinds } from '#faults/random'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { generateRandomFaults, listDefaultFaultKinds } from '#runtime/faults/random'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario } from '#runtime/testing/scenario/scenario'
 import { checkEtcdHistory, recordEtcdHistories } from '#test/support/etcd/history/consistency'
 import type { EtcdHistoryRecorder } from '#test/support/etcd/history/recorder'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario } from '#testing/scenario/scenario'
 
 /** Hosts boot quickly, so that faults meet the learner and its promotion. */
 const OPTIONS = { nodes: 2, controlPlanes: 3, bootTime: '500ms' }

@@ -2,10 +2,10 @@ import { type Cluster, createCluster, formatExplanation, scenario } from 'kube-o
 import { describe, expect, test } from 'vitest'
 import { replayRecording } from '#runtime/actor-system/replay/record'
 import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { InvariantMonitor } from '#runtime/testing/invariants/invariants'
+import { runScenario } from '#runtime/testing/scenario/scenario'
 import { checkEtcdHistory, recordEtcdHistories } from '#test/support/etcd/history/consistency'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { InvariantMonitor } from '#testing/invariants/invariants'
-import { runScenario } from '#testing/scenario/scenario'
 
 const BUMP = 1_000_000_000
 const configMap = (name: string, text = '') => [

@@ -1,8 +1,8 @@
 /** Tests etcd with slow disk syncs. An entry is committed once a majority has synced it. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
+import { getAddressHost } from '#actor-model/contract'
 import type { EtcdResponse } from '#protocol/etcd'
-import { getAddressHost } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { createEtcdCluster, getEtcdMemberContext } from '#test/support/etcd/etcd-cluster'
 

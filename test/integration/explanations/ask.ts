@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { formatCauses } from '#inspection/explanations/format'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { formatCauses } from '#runtime/inspection/explanations/format'
 import { QUESTIONS } from './questions.ts'
 
 const booted = new Map<number, Cluster>()

@@ -1,9 +1,9 @@
 /** A diagnosis follows what an object waits for, down to the pod or claim. */
 import { beforeAll, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { describeBlockers } from '#cluster/waits/readiness'
 import type { ApiObject } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { describeBlockers } from '#runtime/cluster/waits/readiness'
 
 const IMAGE = 'registry.invalid/app'
 const CANNOT_PULL = /cannot start: .*registry\.invalid/

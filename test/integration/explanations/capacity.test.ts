@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { loadProgram } from '#cli/library/node'
-import { formatCauses } from '#inspection/explanations/format'
-import { type Cluster, createCluster } from '#machines/index'
+import { loadProgram } from '#cli/public-api/node'
+import { formatCauses } from '#runtime/inspection/explanations/format'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
 import { takeTurns } from '#test/support/soak'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
 const images = [
   { image: 'profile', cpuPerRequest: '60ms' },

@@ -1,14 +1,14 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { Fault } from '#faults/kinds'
-import { listChanges } from '#inspection/changes/changes'
-import { explainObject } from '#inspection/explanations/explain'
-import { formatCauses } from '#inspection/explanations/format'
-import { recordTrace } from '#inspection/recording/recorder'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { Fault } from '#runtime/faults/kinds'
+import { listChanges } from '#runtime/inspection/changes/changes'
+import { explainObject } from '#runtime/inspection/explanations/explain'
+import { formatCauses } from '#runtime/inspection/explanations/format'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { createFullCluster, grow, requesting, shrink } from '#test/support/autoscaled-cluster'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, scenario } from '#testing/scenario/scenario'
 
 const why = (cluster: Cluster, target: string): string => formatCauses(cluster.why(target))
 /** Matches the texts in this order. */

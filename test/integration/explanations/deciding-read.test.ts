@@ -1,9 +1,9 @@
 /** A report shows the value that a condition or a script has read last, and explains its object first. */
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
 import { forkCluster } from './ask.ts'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g']

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { formatCauses } from '#inspection/explanations/format'
-import type { Duration } from '#runtime/base/options/duration'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, scenario } from '#testing/scenario/scenario'
+import type { Duration } from '#actor-model/options/duration'
+import { formatCauses } from '#runtime/inspection/explanations/format'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { forkCluster } from './ask.ts'
 import { web } from './questions.ts'
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { TrafficOptions } from '#cluster/traffic/traffic'
-import { formatCauses } from '#inspection/explanations/format'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { TrafficOptions } from '#runtime/cluster/traffic/traffic'
+import { formatCauses } from '#runtime/inspection/explanations/format'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
 import { IS_SOAK, takeTurns } from '#test/support/soak'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { web } from './questions.ts'
 
 const base = createCluster({

@@ -1,9 +1,9 @@
 import { beforeAll, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { type Cluster, createCluster, scenario } from '#machines/index'
-import { runModel, runScenario } from '#machines/testing'
+import { type Cluster, createCluster, scenario } from '#runtime/public-api/index'
+import { runModel, runScenario } from '#runtime/public-api/testing'
+import { getDiagnosticKey } from '#runtime/testing/engine/verdict'
 import { createService } from '#test/support/services'
-import { getDiagnosticKey } from '#testing/engine/verdict'
 
 let booted: Cluster
 beforeAll(() => {

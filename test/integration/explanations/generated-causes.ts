@@ -1,15 +1,16 @@
 /** Generates scenarios in which a fault has an effect beside an unrelated fault, and judges the cause that `why` names. */
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { isReady } from '#cluster-core/queries/views'
-import { describeFault, type Fault } from '#faults/kinds'
-import { listChanges } from '#inspection/changes/changes'
-import { explainObject } from '#inspection/explanations/explain'
-import { formatCauses } from '#inspection/explanations/format'
-import { TraceRecorder } from '#inspection/recording/recorder'
-import { ClusterTrace } from '#inspection/trace/trace'
+
+import { deriveRandom } from '#actor-model/contract'
 import type { Pod } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { isReady } from '#runtime/cluster-state/queries/views'
+import { describeFault, type Fault } from '#runtime/faults/kinds'
+import { listChanges } from '#runtime/inspection/changes/changes'
+import { explainObject } from '#runtime/inspection/explanations/explain'
+import { formatCauses } from '#runtime/inspection/explanations/format'
+import { TraceRecorder } from '#runtime/inspection/recording/recorder'
+import { ClusterTrace } from '#runtime/inspection/trace/trace'
 import { web } from './questions.ts'
 
 /** Something that faults can bring about. The workload runs on node-1, and node-3 has no part in it. */

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { explainObject } from '#inspection/explanations/explain'
-import { formatCauses } from '#inspection/explanations/format'
-import { type Cluster, createCluster } from '#machines/index'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, scenario } from '#testing/scenario/scenario'
+import { explainObject } from '#runtime/inspection/explanations/explain'
+import { formatCauses } from '#runtime/inspection/explanations/format'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 
 function deploy(cloud: 'aws' | 'gcp' | 'azure'): Cluster {
   const cluster = createCluster({ nodes: 2, cloud, zones: 2 })

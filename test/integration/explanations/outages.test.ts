@@ -1,10 +1,10 @@
 import { beforeAll, expect, test } from 'vitest'
-import { formatFailure } from '#cli/runs/verdict'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { describeFacts } from '#inspection/summaries/facts'
-import { type Diagnostic, formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { formatFailure } from '#cli/testing/runs/verdict'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { describeFacts } from '#runtime/inspection/summaries/facts'
+import { type Diagnostic, formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
 
 let booted: Cluster
 beforeAll(() => {

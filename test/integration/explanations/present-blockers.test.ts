@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 
 let booted: Cluster
 beforeAll(() => {

@@ -1,7 +1,8 @@
 /** Questions whose root cause is known, because the script creates it. */
-import type { Cluster } from '#cluster/cluster'
-import type { Fault } from '#faults/kinds'
+
 import type { Pod } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { Fault } from '#runtime/faults/kinds'
 
 export interface Question {
   /** Runs on a cluster with two nodes, and returns the target of the question. */

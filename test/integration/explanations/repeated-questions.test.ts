@@ -1,8 +1,8 @@
 /** `cluster.why` replays the run once for each moment about which it is asked. */
 import { afterEach, expect, test, vi } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { getRedactor } from '#inspection/redaction/cluster-redactor'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { getRedactor } from '#runtime/inspection/redaction/cluster-redactor'
 
 const base = createCluster({ nodes: 1 })
 for (const name of ['web', 'api']) base.kubectl(`create deployment ${name} --image=nginx`)

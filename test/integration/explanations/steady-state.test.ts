@@ -1,14 +1,14 @@
 /** Failures in which no object is unhealthy, and containers that the kubelet stops by its own decision. */
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { PodView } from '#cluster-core/queries/pod-view'
-import { listChanges } from '#inspection/changes/changes'
-import { recordTrace } from '#inspection/recording/recorder'
 import type { Pod } from '#protocol/objects'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { PodView } from '#runtime/cluster-state/queries/pod-view'
+import { listChanges } from '#runtime/inspection/changes/changes'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
 
 const createContainer = (image: string, fields = ''): string =>
   `containers: [{ ${fields} name: main, image: ${image}, resources: { requests: { cpu: 100m } } }]`

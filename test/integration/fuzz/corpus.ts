@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 import { type ApiProfile, findResourceByKind, type ResourceInfo } from '#api/schema/schema'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { Client } from '#test/support/api-server/fuzz-client'
 
 const byApiVersion: Record<string, ApiObject[]> = parse(readFileSync(new URL('corpus.yaml', import.meta.url), 'utf8'))

@@ -1,7 +1,7 @@
 /** Regression tests for the classes of differences from real API servers. Expected values are theirs, up to 1.34.3. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import type { KubernetesVersion } from '#api/versions/releases'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 import { readJsonLines } from '#test/reference/recording-files'
 import { Client } from '#test/support/api-server/fuzz-client'
 import {

@@ -1,6 +1,6 @@
 /** A sample of the fuzzer, and regression tests. Expected API responses are those of kube-apiserver 1.32.3. */
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { Client } from '#test/support/api-server/fuzz-client'
 import { sampleRows } from '#test/support/soak'
 import { CORPUS, collectionPath, createBaseCluster, findResource, instantiate, listServedTemplates } from './corpus.ts'

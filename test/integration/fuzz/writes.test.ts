@@ -1,7 +1,7 @@
 /** Regression tests of writes, with answers of real API servers that `record.ts` does not record. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 import { readJsonLines } from '#test/reference/recording-files'
 import { Client, type Request } from '#test/support/api-server/fuzz-client'
 import { startSimulatedServer } from './differential.ts'

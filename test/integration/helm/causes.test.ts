@@ -1,13 +1,13 @@
 /** The causes that a report names for the usual failures of a chart, under Helm and under `apply`. */
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { scenario } from '#machines/index'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { scenario } from '#runtime/public-api/index'
+import { runTest } from '#runtime/testing/engine/run'
+import { runScenario } from '#runtime/testing/scenario/scenario'
 import { createTempDirectory } from '#test/support/cli'
 import { useHelm, writeChartOf } from '#test/support/helm'
 import { soakRows } from '#test/support/soak'
-import { runTest } from '#testing/engine/run'
-import { runScenario } from '#testing/scenario/scenario'
 
 const OPTIONS = {
   nodes: 1,

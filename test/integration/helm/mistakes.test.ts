@@ -1,12 +1,12 @@
 /** What a test says about a mistake in a chart or in a Helm command. */
 import { beforeEach, describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { explainVerdict } from '#runtime/testing/engine/diagnostics/explain'
+import { runTest } from '#runtime/testing/engine/run'
+import { judge } from '#runtime/testing/engine/verdict'
 import { createTempDirectory } from '#test/support/cli'
 import { useHelm, writeChartOf } from '#test/support/helm'
-import { explainVerdict } from '#testing/engine/diagnostics/explain'
-import { runTest } from '#testing/engine/run'
-import { judge } from '#testing/engine/verdict'
 
 const booted = createCluster({ nodes: 1 })
 const directory = createTempDirectory()

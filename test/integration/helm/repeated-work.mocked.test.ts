@@ -6,16 +6,16 @@ import { expect, test, vi } from 'vitest'
 import { withTemporaryFolder } from '#cli/common/run-tool'
 import { listDefaultCredentials } from '#cli/helm/chart-files'
 import { enableHelm } from '#cli/helm/program'
-import type { HelmClient } from '#cluster/helm/client'
-import { getHelmProgram } from '#cluster/helm/program'
-import { decodeRelease, type Release, ReleaseStorage, transition } from '#cluster/helm/storage'
-import { listFileCredentials } from '#inspection/redaction/credential-values'
+import type { HelmClient } from '#runtime/cluster/helm/client'
+import { getHelmProgram } from '#runtime/cluster/helm/program'
+import { decodeRelease, type Release, ReleaseStorage, transition } from '#runtime/cluster/helm/storage'
+import { listFileCredentials } from '#runtime/inspection/redaction/credential-values'
 
 vi.mock('node:zlib', async (importOriginal) => {
   const zlib = await importOriginal<typeof import('node:zlib')>()
   return { ...zlib, gzipSync: vi.fn(zlib.gzipSync) }
 })
-vi.mock('#inspection/redaction/credential-values', { spy: true })
+vi.mock('#runtime/inspection/redaction/credential-values', { spy: true })
 
 test('a change of status compresses neither the chart nor the manifest again', () => {
   enableHelm()

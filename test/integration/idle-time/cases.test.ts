@@ -1,9 +1,9 @@
 /** `npm run soak -- --only idle-time` runs more cases, and `--from n --idle-cases 1` repeats one. */
 
 import { expect, test } from 'vitest'
-import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
+import { periodic } from '#actor-model/contract'
+import { nodeLifecycleControllerMachine } from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
-import { periodic } from '#runtime/actor/contract'
 import { IS_SOAK } from '#test/support/soak'
 import { assertSkippingAgrees, compareWithPlainRuns } from './compare.ts'
 import { generateCase, type IdleCase } from './generate.ts'

@@ -1,7 +1,7 @@
 /** Compares a run that skips idle time with plain runs. See docs/decisions/0029-idle-time-is-skipped.md. */
 import assert from 'node:assert/strict'
-import type { ClusterOptions } from '#cluster-core/options/options'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { generateCase, type IdleCase } from './generate.ts'
 import { type Outcome, runCase } from './run.ts'
 

@@ -1,11 +1,12 @@
 /** Runs a generated case, and records what a user could see of it. */
-import type { Cluster } from '#cluster/cluster'
-import type { ClusterOptions } from '#cluster-core/options/options'
-import { isReady } from '#cluster-core/queries/views'
-import type { Fault } from '#faults/kinds'
-import { generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
+
 import type { ApiObject } from '#protocol/objects'
-import { executeScenario, scenario } from '#testing/scenario/scenario'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
+import { isReady } from '#runtime/cluster-state/queries/views'
+import type { Fault } from '#runtime/faults/kinds'
+import { generateRandomFaults, listApplicableFaultKinds } from '#runtime/faults/random'
+import { executeScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { createObjects, type IdleCase, LEADER, type Workload } from './generate.ts'
 
 export interface Outcome {

@@ -1,8 +1,8 @@
 /** Most of a stability window is idle time. Skipping it changes neither when the window ends nor what a test reads. */
 import { expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
+import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { createService } from '#test/support/services'
-import { runScenario, scenario } from '#testing/scenario/scenario'
 
 /** The default window outlasts three failed probes, the grace period and the delay of a status: 70 s. */
 const PROBED = createService('web', { container: { livenessProbe: { httpGet: { port: 80 } } } })

@@ -1,6 +1,6 @@
 import { scenario } from 'kube-orrery'
 import { checkScenario, type Verdict } from 'kube-orrery/testing'
-import { executeScenario } from '#testing/scenario/scenario'
+import { executeScenario } from '#runtime/testing/scenario/scenario'
 
 export interface IntentCase {
   name: string

@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import { passes } from '#testing/engine/evaluation/passes'
+import { passes } from '#runtime/testing/engine/evaluation/passes'
 import { type Body, type IntentCase, once } from './case.ts'
 import { budget, configMap, deployment, gracefulStop, job, onNode, service } from './manifests.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { describeBlockers } from '#cluster/waits/readiness'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { describeBlockers } from '#runtime/cluster/waits/readiness'
 import { createSingleNodeCluster, getPodStatus, makeSleepingPod } from './helpers.ts'
 
 const pod = (container: string, spec = '', behaviour = '', name = 'a') => `

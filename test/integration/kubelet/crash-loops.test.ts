@@ -1,6 +1,6 @@
 /** The expected values for 1.34 were observed on a real cluster of 1.34.3. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 import { getPodStatus, makeSleepingPod } from './helpers.ts'
 
 const CRASHING = { command: ['sh', '-c', 'sleep 2; exit 1'], resources: { requests: { cpu: '10m' } } }

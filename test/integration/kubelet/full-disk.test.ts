@@ -1,6 +1,6 @@
 /** Which writes of a container `fill-disk` refuses. */
 import { expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 import { loadSource } from '#test/support/program-instance'
 import { execScript, makeSleepingPod } from './helpers.ts'
 

@@ -1,8 +1,8 @@
 /** A pod with a grace period of 20 s is deleted, and a process of its node is down from 4 s to 25 s after that. */
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import type { core } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { createSingleNodeCluster, makeSleepingPod } from './helpers.ts'
 
 function interruptDeletion(cluster: Cluster, program: string, container: Partial<core.Container>, behaviour?: string) {

@@ -1,8 +1,8 @@
 /** Runs pods on a single-node cluster and looks inside their containers. */
 
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import type { core, Event, Pod } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { makePod } from '#test/support/make-pod'
 
 let booted: Cluster | undefined

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
 import type { core } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 const SERVER = { image: 'nginx', command: ['nginx', '-g', 'daemon off;'] }

@@ -1,6 +1,6 @@
 /** Images of a declared size take space on a node's disk. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 import { listEvents } from './helpers.ts'
 
 const createSmallCluster = (sizeBytes: number, disk = '20G') =>

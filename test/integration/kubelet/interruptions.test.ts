@@ -1,12 +1,12 @@
 /** What a node must repair after its kubelet, its runtime or its host was interrupted. */
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { ContainerdContext } from '#node/container-runtime/containerd/context'
-import type { PodWorkerContext } from '#node/kubelet/pod/worker'
-import type { podWorkerMachine } from '#node/kubelet/pod-worker'
+import type { ContainerdContext } from '#machines/node/container-runtime/containerd/context'
+import type { PodWorkerContext } from '#machines/node/kubelet/pod/worker'
+import type { podWorkerMachine } from '#machines/node/kubelet/pod-worker'
 import type { core } from '#protocol/objects'
 import { isInState } from '#protocol/states'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { forcePodSyncs } from '#test/support/recovery/force-pod-syncs'
 import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 

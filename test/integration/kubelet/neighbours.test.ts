@@ -1,6 +1,6 @@
 /** What one container's declared usage does to the others on a node of 4 cores and 8Gi. */
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 const ONCE = { restartPolicy: 'Never' } as const

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { checkManifests } from '#check/check-manifests'
-import { loadProgram } from '#cli/library/node'
-import { asMeasurement, type Traffic } from '#cluster/traffic/traffic'
-import { type Cluster, createCluster } from '#machines/index'
+import { loadProgram } from '#cli/public-api/node'
 import { replayRecording } from '#runtime/actor-system/replay/record'
-import { executeScenario, scenario } from '#testing/scenario/scenario'
+import { asMeasurement, type Traffic } from '#runtime/cluster/traffic/traffic'
+import { checkManifests } from '#runtime/manifest-check/check-manifests'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
+import { executeScenario, scenario } from '#runtime/testing/scenario/scenario'
 
 const images = [
   { image: 'self-client', program: await loadProgram('test/integration/programs/fixtures/self-client.mjs') },

@@ -1,7 +1,7 @@
 /** Deadlines, grace periods and message sizes at their limits. */
 
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 import { makePod } from '#test/support/make-pod'
 
 const base = createCluster({ nodes: 1, kubernetesVersion: '1.33' })

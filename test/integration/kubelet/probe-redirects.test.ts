@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
-import { createCluster } from '#machines/index'
+import { createCluster } from '#runtime/public-api/index'
 
 const program = await loadProgram('test/integration/programs/fixtures/redirect-server.mjs')
 const base = createCluster({ nodes: 1, images: [{ image: 'app', program }] })

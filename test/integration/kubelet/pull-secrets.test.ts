@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { getPodStatus } from './helpers.ts'
 
 const images = [{ image: '*team/app', pull: 'private' }] as const

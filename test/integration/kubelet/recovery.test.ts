@@ -1,7 +1,7 @@
 /** What a kubelet does without its API server or its runtime. */
 import { describe, expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import type { core } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 import { createSingleNodeCluster, execScript, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 function startServer(container: Partial<core.Container> = {}, spec: Partial<core.PodSpec> = {}) {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 
 const booted = createCluster({ nodes: 1, metricsServer: true })
 

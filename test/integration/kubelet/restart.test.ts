@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { listEvents, makeSleepingPod } from './helpers.ts'
 
 const exec = { command: ['test', '!', '-e', '/tmp/broken'] }

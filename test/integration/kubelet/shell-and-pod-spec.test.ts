@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
 import type { Pod } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { createSingleNodeCluster, execScript, getPodStatus, makeSleepingPod } from './helpers.ts'
 
 const buildServer = (name: string, image = 'nginx', spec: Partial<Pod['spec']> = {}) =>

@@ -1,6 +1,6 @@
 /** What containers read from their volumes: the bytes of Secrets and ConfigMaps, and each other's writes. */
 import { describe, expect, test } from 'vitest'
-import { type Cluster, createCluster, type Fault } from '#machines/index'
+import { type Cluster, createCluster, type Fault } from '#runtime/public-api/index'
 import { loadSource } from '#test/support/program-instance'
 
 const program = await loadSource({

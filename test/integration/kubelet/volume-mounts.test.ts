@@ -1,8 +1,8 @@
 /** Which volumes the kubelet sets up, and what a container finds at its mount points. */
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import { listPodReferences } from '#manifests/placeholders'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 const container = (name: string, script: string, mount?: string, fields = '') =>

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 
 const ROOT = '/usr/share/nginx/html'
 const SITE = 'configMap: {name: site}'

@@ -1,15 +1,15 @@
 /** No public call ignores an argument. A new export or method fails here until it has a row. */
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import * as nodeLibrary from '#cli/library/node'
-import * as nodeTestLibrary from '#cli/library/node-test'
-import * as testingLibrary from '#cli/library/testing'
-import * as vitestLibrary from '#cli/library/vitest/index'
-import { matchers } from '#cli/library/vitest/matchers'
+import * as nodeLibrary from '#cli/public-api/node'
+import * as nodeTestLibrary from '#cli/public-api/node-test'
+import * as testingLibrary from '#cli/public-api/testing'
+import * as vitestLibrary from '#cli/public-api/vitest/index'
+import { matchers } from '#cli/public-api/vitest/matchers'
 import { SnapshotStore } from '#cli/serve/snapshots'
-import * as diagramsLibrary from '#machines/diagrams'
-import * as library from '#machines/index'
-import * as runtimeLibrary from '#runtime/index'
+import * as diagramsLibrary from '#runtime/public-api/diagrams'
+import * as library from '#runtime/public-api/index'
+import * as runtimeLibrary from '#runtime/public-api/runtime'
 import { anything, listCalls, listMistakes, options, type Row } from '#test/support/public-calls'
 import packageJson from '../../../package.json' with { type: 'json' }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import { createCluster } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 
 const listTaintKeys = (options: ClusterOptions): string[] =>
   createCluster(options)

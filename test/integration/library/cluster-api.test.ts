@@ -1,6 +1,6 @@
 import { filter, take } from 'rxjs'
 import { expect, expectTypeOf, test } from 'vitest'
-import { createCluster, type Pod } from '#machines/index'
+import { createCluster, type Pod } from '#runtime/public-api/index'
 
 const template = (app: string) => ({
   metadata: { labels: { app } },

@@ -1,16 +1,16 @@
 /** Every component in every call that takes one. The rows come from the table of components. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import { runFaultCommand } from '#cluster/control/fault-commands'
-import { defineController } from '#cluster/controller-runtime/define-controller'
-import { createCluster } from '#cluster/create'
-import { toShortName } from '#cluster-core/names/component-name'
-import { FAULT_KINDS, type Fault, getAllFaultFields } from '#faults/kinds'
-import { listScheduledFaults } from '#faults/schedule'
-import { applyRunFilter } from '#inspection/changes/run-filter'
-import { explainObject } from '#inspection/explanations/explain'
 import { COMPONENTS } from '#machines/components'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { runFaultCommand } from '#runtime/cluster/control/fault-commands'
+import { defineController } from '#runtime/cluster/controller-runtime/define-controller'
+import { createCluster } from '#runtime/cluster/create'
+import { toShortName } from '#runtime/cluster-state/names/component-name'
+import { FAULT_KINDS, type Fault, getAllFaultFields } from '#runtime/faults/kinds'
+import { listScheduledFaults } from '#runtime/faults/schedule'
+import { applyRunFilter } from '#runtime/inspection/changes/run-filter'
+import { explainObject } from '#runtime/inspection/explanations/explain'
 import {
   type ClusterTrace,
   drawArchitecture,
@@ -19,9 +19,9 @@ import {
   drawStatechart,
   drawTimeline,
   recordTrace,
-} from '#machines/diagrams'
-import { executeScenario, scenario } from '#testing/scenario/scenario'
-import { exploreFaults } from '#testing/search/systematic/explore-faults'
+} from '#runtime/public-api/diagrams'
+import { executeScenario, scenario } from '#runtime/testing/scenario/scenario'
+import { exploreFaults } from '#runtime/testing/search/systematic/explore-faults'
 
 const pager = createMachine({ id: 'pager', initial: 'quiet', states: { quiet: {} } })
 

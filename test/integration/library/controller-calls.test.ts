@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { type CustomObject, defineController, defineExternalSystem, scenario } from '#machines/index'
-import { runSearch } from '#testing/search/search'
-import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
+import { type CustomObject, defineController, defineExternalSystem, scenario } from '#runtime/public-api/index'
+import { runSearch } from '#runtime/testing/search/search'
+import { checkScenario, createSeedStrategy } from '#runtime/testing/search/seeds'
 
 const dns = defineExternalSystem({
   name: 'dns',

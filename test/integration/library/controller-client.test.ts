@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ApiError, type ControllerClient, createCluster, defineController, type Pod } from '#machines/index'
+import { ApiError, type ControllerClient, createCluster, defineController, type Pod } from '#runtime/public-api/index'
 
 let action: (client: ControllerClient) => void
 let outcome: string | undefined

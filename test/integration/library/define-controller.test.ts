@@ -8,9 +8,9 @@ import {
   defineController,
   defineExternalSystem,
   type ExternalSystem,
-} from '#machines/index'
-import { createCoverageRecorder } from '#testing/graph/coverage-recorder'
-import { normalizeClusterState } from '#testing/search/normalized-state'
+} from '#runtime/public-api/index'
+import { createCoverageRecorder } from '#runtime/testing/graph/coverage-recorder'
+import { normalizeClusterState } from '#runtime/testing/search/normalized-state'
 
 type Note = CustomObject<{ text: string }, { copies: number }>
 const note = { apiVersion: 'example.com/v1', kind: 'Note', metadata: { name: 'a' }, spec: { text: 'hello' } }

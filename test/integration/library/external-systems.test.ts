@@ -1,8 +1,9 @@
 import assert from 'node:assert'
 import { expect, expectTypeOf, test } from 'vitest'
-import { generateRandomFaults } from '#faults/random'
-import { selectSequence } from '#inspection/pictures/sequence'
-import { recordTrace } from '#inspection/recording/recorder'
+import { replayRecording } from '#runtime/actor-system/replay/record'
+import { generateRandomFaults } from '#runtime/faults/random'
+import { selectSequence } from '#runtime/inspection/pictures/sequence'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
 import {
   type Cluster,
   type ControllerOptions,
@@ -13,11 +14,10 @@ import {
   type ExternalCallError,
   type Fault,
   scenario,
-} from '#machines/index'
-import { replayRecording } from '#runtime/actor-system/replay/record'
-import { runScenario } from '#testing/scenario/scenario'
-import { diffClusterStates, normalizeClusterState } from '#testing/search/normalized-state'
-import { exploreFaults } from '#testing/search/systematic/explore-faults'
+} from '#runtime/public-api/index'
+import { runScenario } from '#runtime/testing/scenario/scenario'
+import { diffClusterStates, normalizeClusterState } from '#runtime/testing/search/normalized-state'
+import { exploreFaults } from '#runtime/testing/search/systematic/explore-faults'
 
 class QuotaError extends Error {}
 

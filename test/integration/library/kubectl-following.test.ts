@@ -1,9 +1,9 @@
 /** The commands that follow or attach, and the namespace that outlives a command. */
 
 import { expect, test } from 'vitest'
-import { LiveSession } from '#cluster/control/live-session'
-import { createCluster } from '#cluster/create'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { LiveSession } from '#runtime/cluster/control/live-session'
+import { createCluster } from '#runtime/cluster/create'
 
 const base = createCluster({ nodes: 1 })
 

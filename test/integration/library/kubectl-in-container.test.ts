@@ -1,9 +1,9 @@
 /** Runs kubectl in the containers of pods. */
 import { beforeAll, expect, test } from 'vitest'
-import { listChanges } from '#inspection/changes/changes'
-import { recordTrace } from '#inspection/recording/recorder'
-import { ClusterTimeline } from '#inspection/recording/timeline'
-import { type Cluster, createCluster } from '#machines/index'
+import { listChanges } from '#runtime/inspection/changes/changes'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
+import { ClusterTimeline } from '#runtime/inspection/recording/timeline'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 import { pod, web } from '#test/support/fixtures/manifest-check'
 
 const RBAC = 'rbac.authorization.k8s.io'

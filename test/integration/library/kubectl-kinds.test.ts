@@ -1,6 +1,6 @@
 /** Runs the kubectl commands for workloads on kinds other than Deployment. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 const spec = { restartPolicy: 'Never', containers: [{ name: 'c', image: 'nginx:1.26' }] }
 const metadata = { name: 'x' }

@@ -2,23 +2,33 @@
 
 import { beforeAll, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import type { Kubectl } from '#cluster/commands/kubectl'
-import { runFaultCommand } from '#cluster/control/fault-commands'
-import { createCluster, listSchedulingAttempts } from '#cluster/create'
-import { setDefaultNamespace } from '#cluster-core/names/default-namespace'
-import { type NamedSummary, type NamespaceOptions, type ObjectReference } from '#cluster-core/names/object-name'
-import type { StaticPodManifests } from '#cluster-core/topology/static-pod-manifests'
-import type { FaultInjector } from '#faults/injector'
-import { describeFault, FAULT_KINDS, type FaultKind, getAllFaultFields, getFaultDefinition } from '#faults/kinds'
-import type { FaultInput } from '#faults/names'
-import type { RunFilter } from '#inspection/changes/run-filter'
-import { drawArchitecture, drawSequence, drawTimeline } from '#inspection/pictures/draw'
-import { resolveObjectKey, toTraceReference } from '#inspection/trace/object-reference'
-import type { ClusterTrace } from '#inspection/trace/trace'
+import { UsageError } from '#actor-model/options/usage-error'
 import type { ApiObject } from '#protocol/objects'
-import { UsageError } from '#runtime/base/options/usage-error'
-import { drawLifecycle } from '#testing/lifecycle/draw'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { Kubectl } from '#runtime/cluster/commands/kubectl'
+import { runFaultCommand } from '#runtime/cluster/control/fault-commands'
+import { createCluster, listSchedulingAttempts } from '#runtime/cluster/create'
+import { setDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
+import {
+  type NamedSummary,
+  type NamespaceOptions,
+  type ObjectReference,
+} from '#runtime/cluster-state/names/object-name'
+import type { StaticPodManifests } from '#runtime/cluster-state/topology/static-pod-manifests'
+import type { FaultInjector } from '#runtime/faults/injector'
+import {
+  describeFault,
+  FAULT_KINDS,
+  type FaultKind,
+  getAllFaultFields,
+  getFaultDefinition,
+} from '#runtime/faults/kinds'
+import type { FaultInput } from '#runtime/faults/names'
+import type { RunFilter } from '#runtime/inspection/changes/run-filter'
+import { drawArchitecture, drawSequence, drawTimeline } from '#runtime/inspection/pictures/draw'
+import { resolveObjectKey, toTraceReference } from '#runtime/inspection/trace/object-reference'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
+import { drawLifecycle } from '#runtime/testing/lifecycle/draw'
 
 const SHOP = { namespace: 'shop' }
 const MANIFESTS = `

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import { testCommand } from '#cli/commands/test'
-import { assertScenario } from '#cli/library/vitest/scenario-test'
+import { assertScenario } from '#cli/public-api/vitest/scenario-test'
+import { runModel } from '#runtime/testing/model/run-model'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
-import { runModel } from '#testing/model/run-model'
 
 const directory = createTempDirectory()
 

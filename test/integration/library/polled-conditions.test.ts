@@ -1,7 +1,7 @@
 /** An `eventually` whose condition takes virtual time is polled. */
 import { expect, test } from 'vitest'
-import { scenario } from '#machines/index'
-import { runScenario } from '#machines/testing'
+import { scenario } from '#runtime/public-api/index'
+import { runScenario } from '#runtime/public-api/testing'
 
 /** Waits for a condition that sends a request, and is true from `trueAfterMs` on. */
 function poll(trueAfterMs: number) {

@@ -1,7 +1,7 @@
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { type ApiObject, type Cluster, createCluster, type ListOptions, UsageError } from '#machines/index'
-import { executeScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { type ApiObject, type Cluster, createCluster, type ListOptions, UsageError } from '#runtime/public-api/index'
+import { executeScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
 
 const configMap = (namespace: string, name: string, labels = {}) =>
   ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name, labels } }) as const

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 test.each([
   ['1.34', ['Created container: a', 'Started container a'], /^NAME +SECRETS +AGE\ndefault +0 +\d+s\n$/],

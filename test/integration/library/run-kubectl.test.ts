@@ -9,9 +9,9 @@ import {
   runKubectl,
   scenario,
   UsageError,
-} from '#machines/index'
-import { createSimulation } from '#runtime/index'
-import { checkScenario } from '#testing/search/seeds'
+} from '#runtime/public-api/index'
+import { createSimulation } from '#runtime/public-api/runtime'
+import { checkScenario } from '#runtime/testing/search/seeds'
 
 const CREATE = 'create configmap made'
 const caller = setup({

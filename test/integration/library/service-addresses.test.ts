@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import { normalizeClusterState } from '#testing/search/normalized-state'
+import { createCluster } from '#runtime/cluster/create'
+import { normalizeClusterState } from '#runtime/testing/search/normalized-state'
 
 const cluster = createCluster({ nodes: 1 })
 const stdin =

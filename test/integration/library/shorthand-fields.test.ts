@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 const cluster = createCluster({ nodes: 1, ingress: true })
 cluster.kubectl('run web --image=nginx --port=80')

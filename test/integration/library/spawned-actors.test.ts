@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { runKubectl } from '#cluster/commands/run-kubectl'
-import { createCluster } from '#cluster/create'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
-import { checkScenario } from '#testing/search/seeds'
+import { runKubectl } from '#runtime/cluster/commands/run-kubectl'
+import { createCluster } from '#runtime/cluster/create'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
+import { checkScenario } from '#runtime/testing/search/seeds'
 
 const base = createCluster({ nodes: 1 })
 const report = (body: ScenarioBody) =>

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { createMachine, fromPromise } from 'xstate'
-import { createCluster } from '#cluster/create'
-import { resolveAim } from '#faults/aim'
-import type { Fault } from '#faults/kinds'
-import { listUserCode } from '#faults/user-code'
-import { describeFacts } from '#inspection/summaries/facts'
-import { createSimulation } from '#runtime/simulation/simulation'
+import { createSimulation } from '#runtime/actor-system/simulation/simulation'
+import { createCluster } from '#runtime/cluster/create'
+import { resolveAim } from '#runtime/faults/aim'
+import type { Fault } from '#runtime/faults/kinds'
+import { listUserCode } from '#runtime/faults/user-code'
+import { describeFacts } from '#runtime/inspection/summaries/facts'
 
 const base = createCluster({ nodes: 1 })
 const lamp = createMachine({

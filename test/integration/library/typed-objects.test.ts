@@ -12,7 +12,7 @@ import {
 } from '@kubernetes/client-node'
 import type { ConfigMap } from 'kubernetes-types/core/v1.js'
 import { expect, test } from 'vitest'
-import { createCluster, defineController } from '#machines/index'
+import { createCluster, defineController } from '#runtime/public-api/index'
 
 const booted = createCluster({ nodes: 1 })
 const labels = { app: 'web' }

@@ -1,8 +1,8 @@
 /** The `within` and `stableFor` of a test are the defaults of its scenario's `waitForReady`. */
 import { expect, test } from 'vitest'
-import type { WaitOptions } from '#cluster/waits/waiting'
-import { scenario } from '#machines/index'
-import { runScenario } from '#machines/testing'
+import type { WaitOptions } from '#runtime/cluster/waits/waiting'
+import { scenario } from '#runtime/public-api/index'
+import { runScenario } from '#runtime/public-api/testing'
 
 /** Waits for a pod that crashes after 100 s. */
 function awaitPod(defaults: WaitOptions, options?: WaitOptions) {

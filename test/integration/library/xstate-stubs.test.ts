@@ -14,11 +14,11 @@ import {
   setup,
   spawnChild,
 } from 'xstate'
-import { createStatechartRunOverlay } from '#inspection/pictures/draw'
-import { recordTrace } from '#inspection/recording/recorder'
-import { type ActorStub, createCluster } from '#machines/index'
-import { runScenario } from '#machines/testing'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { createStatechartRunOverlay } from '#runtime/inspection/pictures/draw'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
+import { type ActorStub, createCluster } from '#runtime/public-api/index'
+import { runScenario } from '#runtime/public-api/testing'
 
 const base = createCluster({ nodes: 1 })
 const never = (): never => expect.fail('the real function was called')

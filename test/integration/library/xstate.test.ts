@@ -23,8 +23,8 @@ import {
   stopChild,
 } from 'xstate'
 import * as secondCopy from 'xstate-oldest'
-import { createCluster } from '#machines/index'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { createCluster } from '#runtime/public-api/index'
 
 const base = createCluster({ nodes: 1 })
 type Config = Parameters<typeof createMachine>[0]

@@ -1,7 +1,7 @@
 /** Patches and advice must be safe to follow on a real cluster. */
 import { expect, test } from 'vitest'
-import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import type { Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import { object, service, statefulSet, targeting, unknown, web } from '#test/support/fixtures/manifest-check'
 
 const cluster = { nodes: 1, zones: 1 }

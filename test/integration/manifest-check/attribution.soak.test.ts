@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import type { Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import {
   access,
   budget,

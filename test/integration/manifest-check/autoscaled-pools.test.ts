@@ -1,7 +1,7 @@
 /** A pod that fits on no node is not stuck while a pool can grow for it. */
 import { expect, test } from 'vitest'
-import type { NodePool } from '#cluster-core/options/node-options'
-import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#machines/testing'
+import type { NodePool } from '#runtime/cluster-state/options/node-options'
+import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#runtime/public-api/testing'
 import { requesting } from '#test/support/autoscaled-cluster'
 import { cronJob, crowded, script, together, web } from '#test/support/fixtures/manifest-check'
 

@@ -1,9 +1,9 @@
 /** For each cause, an input in which it appears and a similar one in which it does not. */
 
 import { readFileSync } from 'node:fs'
-import type { FindingCause } from '#check/rules/index'
-import type { Manifest } from '#machines/index'
-import type { CheckManifestsOptions, ExperimentName } from '#machines/testing'
+import type { FindingCause } from '#runtime/manifest-check/rules/index'
+import type { Manifest } from '#runtime/public-api/index'
+import type { CheckManifestsOptions, ExperimentName } from '#runtime/public-api/testing'
 import {
   abrupt,
   access,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#machines/testing'
 import { NOT_RENDERED_ANNOTATION } from '#manifests/applications'
+import type { Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#runtime/public-api/testing'
 import {
   budget,
   configMap,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkManifests } from '#machines/testing'
+import { checkManifests } from '#runtime/public-api/testing'
 import { script, service, web } from '#test/support/fixtures/manifest-check'
 
 const check = (text: string, container = {}, verify = false) =>

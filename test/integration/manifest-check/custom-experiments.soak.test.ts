@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
-import { type CustomExperiment, defineExperiment } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import { type CustomExperiment, defineExperiment } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import { service, web } from '#test/support/fixtures/manifest-check'
 
 const check = (fields: Partial<CustomExperiment>, options: CheckManifestsOptions = {}) =>

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
-import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { object } from '#test/support/fixtures/manifest-check'
 

@@ -1,8 +1,8 @@
 /** Similar inputs that the check must tell apart: an error from a warning, and a finding from a measurement. */
 import { expect, test } from 'vitest'
-import { ManifestCheck } from '#check/check-manifests'
-import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#machines/testing'
+import { ManifestCheck } from '#runtime/manifest-check/check-manifests'
+import type { Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#runtime/public-api/testing'
 import {
   autoscaler,
   budget,

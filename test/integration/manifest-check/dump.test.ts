@@ -1,7 +1,7 @@
 /** A check over a dump of a live cluster, whose other workloads are not the input's concern. */
 import { expect, test } from 'vitest'
-import { type CheckManifestsOptions, checkManifests } from '#check/check-manifests'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/manifest-check/check-manifests'
 import { IS_SOAK } from '#test/support/soak'
 
 const deployment = (name: string, { cpu = '100m', port = 80, container = '' } = {}) => `---

@@ -1,12 +1,12 @@
 /** An exception during a check belongs to whoever wrote the code: the simulator, or the user's controller. */
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import { ManifestCheck } from '#check/check-manifests'
-import { rollout } from '#check/experiments/releases'
-import { Monitor } from '#check/observation/monitor'
-import { getExitCode } from '#cli/runs/verdict'
-import { defineController } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import { getExitCode } from '#cli/testing/runs/verdict'
 import { MachineCrashedError } from '#runtime/actor-system/actor-system'
+import { ManifestCheck } from '#runtime/manifest-check/check-manifests'
+import { rollout } from '#runtime/manifest-check/experiments/releases'
+import { Monitor } from '#runtime/manifest-check/observation/monitor'
+import { defineController } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import { object, service, web } from '#test/support/fixtures/manifest-check'
 import { IS_SOAK } from '#test/support/soak'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import { cronJob, object, script, web } from '#test/support/fixtures/manifest-check'
 
 const options: CheckManifestsOptions = { timeout: '90s', verify: false, cluster: { nodes: 1, zones: 1 } }

@@ -1,7 +1,7 @@
 /** Harm is neither hidden behind unrelated harm, nor found in a state that only an experiment creates. */
 import { expect, test } from 'vitest'
-import { defineExperiment, type Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#machines/testing'
+import { defineExperiment, type Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#runtime/public-api/testing'
 import {
   annotatePods,
   budget,

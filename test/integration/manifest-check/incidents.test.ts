@@ -1,6 +1,6 @@
 /** Publicly reported failures: the bad manifest must have a finding for its problem, and the good one must not. */
 import { expect, test } from 'vitest'
-import { checkManifests, type Finding } from '#machines/testing'
+import { checkManifests, type Finding } from '#runtime/public-api/testing'
 import { describeFindings } from '#test/support/fixtures/manifest-check'
 import { isUpdating } from '#test/support/update'
 import { INCIDENTS, readIncident as read } from './cause-cases.ts'

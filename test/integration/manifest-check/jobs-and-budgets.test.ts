@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import type { ExperimentName } from '#cluster/options/check-settings'
-import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import type { ExperimentName } from '#runtime/cluster/config/check-settings'
+import { createCluster } from '#runtime/cluster/create'
+import type { Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import { budget, cronJob, job, object, web } from '#test/support/fixtures/manifest-check'
 import { IS_SOAK } from '#test/support/soak'
 

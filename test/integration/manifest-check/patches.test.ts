@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkManifests } from '#machines/testing'
+import { checkManifests } from '#runtime/public-api/testing'
 import { object } from '#test/support/fixtures/manifest-check'
 
 test('patches are verified although they change which workloads the drains find without a budget', () => {

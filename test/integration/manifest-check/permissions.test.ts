@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { type Cluster, createCluster, type Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import { type Cluster, createCluster, type Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import { access, calling, pod, web } from '#test/support/fixtures/manifest-check'
 import { IS_SOAK } from '#test/support/soak'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { ManifestCheck } from '#check/check-manifests'
-import { checkManifests } from '#machines/testing'
+import { ManifestCheck } from '#runtime/manifest-check/check-manifests'
+import { checkManifests } from '#runtime/public-api/testing'
 import {
   budget,
   daemonSet,

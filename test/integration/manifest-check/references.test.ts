@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#machines/testing'
+import type { Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#runtime/public-api/testing'
 import {
   configMap,
   cronJob,

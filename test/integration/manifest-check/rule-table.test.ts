@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { FINDINGS_PAGE, RULES } from '#check/rules/index'
 import { renderFindingsReference } from '#cli/dev/generate/findings'
+import { FINDINGS_PAGE, RULES } from '#runtime/manifest-check/rules/index'
 import { RUN_UPDATE } from '#test/support/update'
 
 describe('the table of rules', () => {

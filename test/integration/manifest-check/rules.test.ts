@@ -1,19 +1,19 @@
 /** Harm comes before its cause, and the rules that name the cause are independent of each other. */
 import { describe, expect, test } from 'vitest'
-import { type DeployedApplication, deployApplication } from '#check/deployed-application'
-import { planExperiments, runExperiment } from '#check/experiments/index'
-import { resolveObservation } from '#check/resolve'
-import { FINDINGS_PAGE, RULES } from '#check/rules/index'
-import { readApplication } from '#cluster/install/read-manifests'
-import { resolveCheckSettings } from '#cluster/options/check-settings'
-import { createCluster, defineExperiment, type Manifest } from '#machines/index'
+import { deriveRandom } from '#actor-model/contract'
+import { resolveCheckSettings } from '#runtime/cluster/config/check-settings'
+import { readApplication } from '#runtime/cluster/install/read-manifests'
+import { type DeployedApplication, deployApplication } from '#runtime/manifest-check/deployed-application'
+import { planExperiments, runExperiment } from '#runtime/manifest-check/experiments/index'
+import { resolveObservation } from '#runtime/manifest-check/resolve'
+import { FINDINGS_PAGE, RULES } from '#runtime/manifest-check/rules/index'
+import { createCluster, defineExperiment, type Manifest } from '#runtime/public-api/index'
 import {
   type CheckManifestsOptions,
   checkManifests,
   type ExperimentName,
   type ManifestCheckReport,
-} from '#machines/testing'
-import { deriveRandom } from '#runtime/actor/contract'
+} from '#runtime/public-api/testing'
 import { autoscaler, budget, script, service, slow, statefulSet, web } from '#test/support/fixtures/manifest-check'
 import { IS_SOAK } from '#test/support/soak'
 

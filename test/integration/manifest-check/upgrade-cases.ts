@@ -1,6 +1,6 @@
 /** For each way in which an upgrade fails: a base, a faulty change to it and a sound one. */
-import type { Manifest } from '#machines/index'
-import type { CheckManifestsOptions } from '#machines/testing'
+import type { Manifest } from '#runtime/public-api/index'
+import type { CheckManifestsOptions } from '#runtime/public-api/testing'
 import {
   annotatePods,
   client,

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { ManifestCheck } from '#check/check-manifests'
-import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { NOT_RENDERED_ANNOTATION } from '#manifests/applications'
 import { attachManifestSource } from '#manifests/source-position'
+import { ManifestCheck } from '#runtime/manifest-check/check-manifests'
+import type { Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import {
   autoscaler,
   budget,

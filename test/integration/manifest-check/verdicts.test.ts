@@ -1,13 +1,18 @@
 /** A check passes only if something was tested, and never blames the manifests for its own actions. */
 import { describe, expect, test } from 'vitest'
-import { getCauseKey } from '#check/change/compare-with-base'
-import { ManifestCheck } from '#check/check-manifests'
-import { buildManifestReport, judgeFinding } from '#check/report'
-import { FINDING_CAUSES } from '#check/rules/index'
-import type { ExperimentResult } from '#check/types'
-import { EXPERIMENT_NAMES, resolveCheckSettings } from '#cluster/options/check-settings'
-import type { Cluster, Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests, type ExperimentJob, type ExperimentName } from '#machines/testing'
+import { EXPERIMENT_NAMES, resolveCheckSettings } from '#runtime/cluster/config/check-settings'
+import { getCauseKey } from '#runtime/manifest-check/change/compare-with-base'
+import { ManifestCheck } from '#runtime/manifest-check/check-manifests'
+import { buildManifestReport, judgeFinding } from '#runtime/manifest-check/report'
+import { FINDING_CAUSES } from '#runtime/manifest-check/rules/index'
+import type { ExperimentResult } from '#runtime/manifest-check/types'
+import type { Cluster, Manifest } from '#runtime/public-api/index'
+import {
+  type CheckManifestsOptions,
+  checkManifests,
+  type ExperimentJob,
+  type ExperimentName,
+} from '#runtime/public-api/testing'
 import {
   annotatePods,
   budget,

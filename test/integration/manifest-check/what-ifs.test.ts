@@ -1,8 +1,8 @@
 /** The what-ifs, and the results that must not be overstated. */
 import { describe, expect, test } from 'vitest'
-import { ManifestCheck } from '#check/check-manifests'
-import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#machines/testing'
+import { ManifestCheck } from '#runtime/manifest-check/check-manifests'
+import type { Manifest } from '#runtime/public-api/index'
+import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#runtime/public-api/testing'
 import {
   annotatePods,
   autoscaler,

@@ -1,10 +1,10 @@
 /** What a model does to find a warning changes neither its runs nor its verdict. */
 import { describe, expect, test, vi } from 'vitest'
 import { type AnyStateMachine, createMachine } from 'xstate'
-import { testModelWithReports } from '#cli/library/vitest/model-test'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { type ModelTest, runModel } from '#machines/testing'
+import { testModelWithReports } from '#cli/public-api/vitest/model-test'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { type ModelTest, runModel } from '#runtime/public-api/testing'
 
 type Model = ModelTest<AnyStateMachine, Cluster>
 

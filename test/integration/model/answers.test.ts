@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { type Cluster, createCluster } from '#machines/index'
-import { runModel } from '#machines/testing'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
+import { runModel } from '#runtime/public-api/testing'
 
 const create = (cluster: Cluster) => cluster.kubectl.attempt('create configmap a').exitCode
 const hasSettled = (cluster: Cluster) =>

@@ -1,7 +1,7 @@
 /** Reads and writes the snapshot of how many states and transitions the model of each built-in machine reaches. */
 import { join } from 'node:path'
 import type { AnyStateMachine } from 'xstate'
-import type { MachineModel } from '#machines/testing'
+import type { MachineModel } from '#runtime/public-api/testing'
 
 export const COVERAGE_SNAPSHOT = join(import.meta.dirname, 'built-in-coverage.md')
 

@@ -3,9 +3,9 @@ import { createTestModel, getPathsFromEvents, getShortestPaths, getSimplePaths }
 import { describe, expect, it } from 'vitest'
 import { type AnyStateMachine, setup } from 'xstate'
 import { pathsCommand } from '#cli/commands/paths'
-import { createCluster } from '#cluster/create'
 import { builtInMachines } from '#machines/catalogue'
-import { leaderElectorMachine, podLifecycleMachine } from '#machines/machines'
+import { createCluster } from '#runtime/cluster/create'
+import { leaderElectorMachine, podLifecycleMachine } from '#runtime/public-api/machines'
 import {
   createCoverageRecorder,
   createMachineModel,
@@ -13,7 +13,7 @@ import {
   type ModelPath,
   runModel,
   type SampleRun,
-} from '#machines/testing'
+} from '#runtime/public-api/testing'
 import { assertBuiltInModel, assertStatesReached } from '#test/support/built-in-model'
 import { runCliCommand } from '#test/support/cli'
 import { sampleRows } from '#test/support/soak'
@@ -37,7 +37,7 @@ const MAIN_MACHINES = [
 ]
 
 const ADVICE_ON_A_FALL =
-  'Extend the sample runs in machines/simulator/testing/graph/runs. To accept a fall, edit its row in built-in-coverage.md by hand.'
+  'Extend the sample runs in runtime/testing/graph/runs. To accept a fall, edit its row in built-in-coverage.md by hand.'
 
 const models = new Map<string, MachineModel<AnyStateMachine>>()
 const getMachine = (id: string) => builtInMachines.find((machine) => machine.id === id) as AnyStateMachine

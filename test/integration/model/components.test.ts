@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
+import { createActionHelpers } from '#actor-model/contract'
 import { builtInMachines } from '#machines/catalogue'
-import { drawStatechart } from '#machines/diagrams'
-import { runModel } from '#machines/testing'
-import { createActionHelpers } from '#runtime/actor/contract'
+import { drawStatechart } from '#runtime/public-api/diagrams'
+import { runModel } from '#runtime/public-api/testing'
 
 const FOLDER = new URL('../../../docs/examples/components/', import.meta.url)
 const NAMES = readdirSync(FOLDER).flatMap((file) => /^([\w-]+)\.ts$/.exec(file)?.[1] ?? [])

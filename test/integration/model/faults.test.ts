@@ -1,9 +1,9 @@
 /** The paths of a model under faults. */
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import { type CustomObject, createCluster, defineController, scenario } from '#machines/index'
-import { exploreFaults, formatDiagnostics, runModel } from '#machines/testing'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { type CustomObject, createCluster, defineController, scenario } from '#runtime/public-api/index'
+import { exploreFaults, formatDiagnostics, runModel } from '#runtime/public-api/testing'
 
 /** The controller forgets the previous ConfigMap before it deletes it. */
 const controller = defineController<CustomObject<{ version: string }, { published: string }>>({

@@ -1,10 +1,10 @@
 /** A variable of the test file holds a handle from one step of a branching model to the next. */
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { Traffic } from '#cluster/traffic/traffic'
-import { runModel } from '#machines/testing'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { Traffic } from '#runtime/cluster/traffic/traffic'
+import { runModel } from '#runtime/public-api/testing'
 
 const booted = createCluster({ nodes: 1 })
 const machine = createMachine({

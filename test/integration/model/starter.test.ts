@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { assert, expect, test } from 'vitest'
-import { loadTestFile } from '#cli/test-files/test-file'
-import { runModel } from '#machines/testing'
+import { loadTestFile } from '#cli/testing/test-files/test-file'
+import { runModel } from '#runtime/public-api/testing'
 import { createTempDirectory } from '#test/support/cli'
 import { IS_SOAK } from '#test/support/soak'
 

@@ -2,8 +2,8 @@
 import { getShortestPaths } from '@xstate/graph'
 import { expect, test } from 'vitest'
 import { type AnyStateMachine, createActor, createMachine } from 'xstate'
-import { createMachineModel } from '#machines/testing'
-import { deriveRandom } from '#runtime/base/random'
+import { deriveRandom } from '#actor-model/base/random'
+import { createMachineModel } from '#runtime/public-api/testing'
 import { IS_SOAK } from '#test/support/soak'
 
 /** The delays are multiples of three ticks, so that events can fall between deadlines in any order. */

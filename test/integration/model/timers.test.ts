@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { type AnyStateMachine, createMachine } from 'xstate'
-import { type Cluster, createCluster } from '#machines/index'
-import { formatDiagnostics, type ModelTest, runModel } from '#machines/testing'
-import { runTaskAsync } from '#testing/engine/task'
-import { runPath } from '#testing/model/run-path'
-import { planModelTest } from '#testing/model/test-plan'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
+import { formatDiagnostics, type ModelTest, runModel } from '#runtime/public-api/testing'
+import { runTaskAsync } from '#runtime/testing/engine/task'
+import { planModelTest } from '#runtime/testing/model/planning/test-plan'
+import { runPath } from '#runtime/testing/model/running/run-path'
 
 const origin = createCluster({ nodes: 1 })
 const complete = (c: Cluster) => c.job('work').complete

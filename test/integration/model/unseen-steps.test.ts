@@ -1,8 +1,8 @@
 /** One extra run asks about all the steps of a path that no condition has seen. The warnings are those of one run each. */
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { type Cluster, createCluster } from '#machines/index'
-import { type ModelTest, runModel } from '#machines/testing'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
+import { type ModelTest, runModel } from '#runtime/public-api/testing'
 
 interface System {
   readonly cluster: Cluster

@@ -2,11 +2,11 @@
 
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { type ModelTest, runModel } from '#machines/testing'
-import { passes } from '#testing/engine/evaluation/passes'
-import { buildObject, buildPod } from '#testing/graph/manifests'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { type ModelTest, runModel } from '#runtime/public-api/testing'
+import { passes } from '#runtime/testing/engine/evaluation/passes'
+import { buildObject, buildPod } from '#runtime/testing/graph/manifests'
 
 const booted = createCluster({ nodes: 1, seed: 7 })
 const machine = createMachine({ initial: 'absent', states: { absent: { on: { create: 'ready' } }, ready: {} } })

@@ -12,13 +12,13 @@ import { ModelSession } from '#cli/inspector/model-session'
 import type { TraceUpdate } from '#cli/inspector/protocol'
 import { loadRunInput, runInputAndRecordTrace } from '#cli/inspector/run-input'
 import { startInspectorServer } from '#cli/inspector/server'
-import type { ModelSummary } from '#cli/runs/types'
-import type { LoadedModel } from '#cli/test-files/load'
-import { ClusterTrace, type TraceChunk } from '#inspection/trace/trace'
+import type { ModelSummary } from '#cli/testing/runs/types'
+import type { LoadedModel } from '#cli/testing/test-files/load'
 import { roundToMicroseconds } from '#runtime/actor-system/network'
+import { ClusterTrace, type TraceChunk } from '#runtime/inspection/trace/trace'
+import { RunEndedError } from '#runtime/testing/engine/errors'
+import { runModel } from '#runtime/testing/model/run-model'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
-import { RunEndedError } from '#testing/engine/errors'
-import { runModel } from '#testing/model/run-model'
 
 const directory = createTempDirectory()
 let fileCount = 0

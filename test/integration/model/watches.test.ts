@@ -1,9 +1,9 @@
 /** The corners of watching a model's states during a step, and after the last one. */
 import { expect, test } from 'vitest'
 import { assign, createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { runModel } from '#machines/testing'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { runModel } from '#runtime/public-api/testing'
 
 const booted = createCluster({ nodes: 0 })
 booted.kubectl('create configmap note')

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { RequestOptions } from '#cluster/traffic/traffic'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { RequestOptions } from '#runtime/cluster/traffic/traffic'
 import { namespaces, pods } from '#test/support/network-policies'
 import { applyInShop, deployShop, findShopPod, IN_SHOP } from './shop.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import { POLICY_AGENT_ADDRESS } from '#protocol/cni'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { appPod, egressPolicy, ingressPolicy, pods } from '#test/support/network-policies'
 import { countComputedSteps } from '#test/support/step-count'
 

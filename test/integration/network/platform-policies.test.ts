@@ -1,10 +1,10 @@
 /** NetworkPolicies as people write them for various platforms, each with a broken counterpart. */
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { RequestOptions } from '#cluster/traffic/traffic'
 import type { NetworkPolicyObject } from '#protocol/cni'
 import type { networking } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { RequestOptions } from '#runtime/cluster/traffic/traffic'
 import { appPod, block, egressPolicy, ingressPolicy, namespaces, pods } from '#test/support/network-policies'
 
 type Peer = networking.NetworkPolicyPeer

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { createCluster } from '#machines/index'
+import { createCluster } from '#runtime/public-api/index'
 import { createService, deployServices } from '#test/support/services'
 
 test('a node that joins when the first pod range is full gets addresses that work with policies', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { TrafficOptions } from '#cluster/traffic/traffic'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { TrafficOptions } from '#runtime/cluster/traffic/traffic'
 import { takeTurns } from '#test/support/soak'
 import { applyInShop, deployShop, findShopPod, IN_SHOP } from './shop.ts'
 

@@ -1,12 +1,12 @@
 /** The network, storage and the cloud recover from an outage during which their state has changed. */
 import { describe, expect, test } from 'vitest'
 import type { ContextFrom } from 'xstate'
-import type { storageSystemMachine } from '#addons/csi/storage-system'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { Fault } from '#faults/kinds'
+import type { storageSystemMachine } from '#machines/addons/csi/storage-system'
 import { CLOUD_DISKS_ADDRESS } from '#protocol/cloud'
 import { ROUTER_ADDRESS } from '#protocol/router'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { Fault } from '#runtime/faults/kinds'
 import { appPod } from '#test/support/network-policies'
 import { forceResyncs } from '#test/support/recovery/force-resyncs'
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 
 export const IN_SHOP = { namespace: 'shop' }
 const deployed = new Map<string, Cluster>()

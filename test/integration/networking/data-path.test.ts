@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { asMeasurement } from '#cluster/traffic/traffic'
-import { type Cluster, type ClusterOptions, createCluster, type TrafficOptions } from '#machines/index'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { asMeasurement } from '#runtime/cluster/traffic/traffic'
+import { type Cluster, type ClusterOptions, createCluster, type TrafficOptions } from '#runtime/public-api/index'
 
 const manifest = (kind: string, name: string, spec: string, behaviour = '') =>
   `{apiVersion: ${/Ingress|Policy/.test(kind) ? 'networking.k8s.io/' : ''}v1, kind: ${kind}, metadata: {name: ${name}, annotations: {orrery.dev/behaviour: "${behaviour}"}}, spec: {${spec}}}`

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { type Cluster, createCluster, scenario } from '#machines/index'
+import { type Cluster, createCluster, scenario } from '#runtime/public-api/index'
+import { executeScenario } from '#runtime/testing/scenario/scenario'
 import { ingressPolicy, pods } from '#test/support/network-policies'
-import { executeScenario } from '#testing/scenario/scenario'
 
 const apiVersion = 'gateway.networking.k8s.io/v1'
 const backend = (name: string, namespace = 'default') => [

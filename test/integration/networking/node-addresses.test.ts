@@ -1,6 +1,6 @@
 /** What the addresses of a node serve to which client: host ports and node ports. */
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
+import { type Cluster, type ClusterOptions, createCluster } from '#runtime/public-api/index'
 
 const createPod = (name: string, spec: string, ports = '') =>
   `{apiVersion: v1, kind: Pod, metadata: {name: ${name}, labels: {app: ${name}}}, spec: {${spec}, containers: [{name: main, image: nginx, ports: [${ports}]}]}}`

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type Cluster, createCluster, type ScenarioBody, scenario } from '#machines/index'
-import { runScenario } from '#testing/scenario/scenario'
+import { type Cluster, createCluster, type ScenarioBody, scenario } from '#runtime/public-api/index'
+import { runScenario } from '#runtime/testing/scenario/scenario'
 
 const deployment = (name: string, node: string) =>
   `{apiVersion: apps/v1, kind: Deployment, metadata: {name: ${name}}, spec: {selector: {matchLabels: {app: ${name}}}, template: {metadata: {labels: {app: ${name}}}, spec: {${node}containers: [{name: app, image: nginx}]}}}}`

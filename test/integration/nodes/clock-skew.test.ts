@@ -1,7 +1,7 @@
 /** Clock skew changes the timestamps of a container, but not the time that has elapsed in it. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import type { core } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 
 const PROBE = { httpGet: { port: 80 } }
 

@@ -3,7 +3,7 @@
  * A time that has passed through the API has lost that reading.
  */
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 
 const HOUR_MS = 3_600_000
 /** No period of a ticker divides these, so a step would also change its phase. */

@@ -2,9 +2,9 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import type { Event, Pod } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { makePod } from '#test/support/make-pod'
 import { createScriptPod, getContainerStatus } from './fixtures.ts'
 

@@ -1,5 +1,5 @@
-import type { Cluster } from '#cluster/cluster'
 import type { Pod } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { makePod } from '#test/support/make-pod'
 
 export const createScriptPod = (name: string, script: string): Pod =>

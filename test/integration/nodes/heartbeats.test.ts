@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { runTest } from '#runtime/testing/engine/run'
 import { WEB_DEPLOYMENT_YAML } from '#test/support/cli'
-import { runTest } from '#testing/engine/run'
 
 const base = createCluster({ nodes: 1, fakeNodes: 1 })
 base.run('1m')

@@ -1,6 +1,6 @@
 /** What survives the loss of any one host on a kubeadm cluster also survives it here. */
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
+import { type Cluster, type ClusterOptions, createCluster } from '#runtime/public-api/index'
 import { IS_SOAK, sampleRows } from '#test/support/soak'
 
 const API_SERVICE = 'tcp://10.96.0.1:443'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 test('the boot ID changes with a reboot, but not with a kubelet restart', () => {
   const cluster = createCluster({ nodes: 1 })

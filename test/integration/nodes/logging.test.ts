@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { createScriptPod } from './fixtures.ts'
 
 const NUMBERS = Array.from({ length: 20 }, (_, i) => String(i))

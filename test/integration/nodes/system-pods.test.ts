@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { isReady } from '#cluster-core/queries/views'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { isReady } from '#runtime/cluster-state/queries/views'
 import { makePod } from '#test/support/make-pod'
 import { getContainerStatus } from './fixtures.ts'
 

@@ -1,6 +1,6 @@
 /** A test of a cluster as JSON data, and the scenario file that a user would write for it. */
-import type { Fault } from '#faults/kinds'
-import type { FaultProfile } from '#faults/random'
+import type { Fault } from '#runtime/faults/kinds'
+import type { FaultProfile } from '#runtime/faults/random'
 
 export type Query =
   | { readonly type: 'exists'; readonly name: string }

@@ -1,10 +1,10 @@
 /** What the oracle expects of a case under each kind of front end. */
 
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { Fault } from '#faults/kinds'
-import { drawFirstOffsetMs, generateRandomFaults } from '#faults/random'
-import { deriveRandom } from '#runtime/actor/contract'
+import { deriveRandom } from '#actor-model/contract'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { Fault } from '#runtime/faults/kinds'
+import { drawFirstOffsetMs, generateRandomFaults } from '#runtime/faults/random'
 import type { OracleCase } from './case.ts'
 import { type Expectation, judgeRun, judgeTest, type OracleRun, type Outcome } from './oracle.ts'
 

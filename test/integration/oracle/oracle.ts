@@ -2,7 +2,7 @@
  * A naive second implementation of waiting.md and verdicts.md in docs/concepts. It judges a run from all of its
  * states, and shares no code with the engine. Where the rules leave a tolerance, it judges each extreme and accepts all results.
  */
-import type { Cluster } from '#cluster/cluster'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { getPropertyName, type OracleCase, type Step } from './case.ts'
 import { type GeneratedFaults, type JudgedRun, READINGS, RULES, type Rule, RunJudge } from './run-judge.ts'
 import { getObjectKey } from './state.ts'

@@ -2,13 +2,14 @@
  * Runs a cluster one event at a time, and records every state. It follows etcd's revisions itself, and uses
  * neither the cluster's queries nor its waits.
  */
-import type { Cluster } from '#cluster/cluster'
-import { KubectlError } from '#cluster/commands/kubectl-result'
-import type { Traffic } from '#cluster/traffic/traffic'
-import type { MvccKeyChange, MvccStore } from '#control-plane/etcd/mvcc/store'
-import type { Fault } from '#faults/kinds'
-import { type FaultState, listScheduledFaults } from '#faults/schedule'
+
+import type { MvccKeyChange, MvccStore } from '#machines/control-plane/etcd/mvcc/store'
 import type { ApiObject } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { KubectlError } from '#runtime/cluster/commands/kubectl-result'
+import type { Traffic } from '#runtime/cluster/traffic/traffic'
+import type { Fault } from '#runtime/faults/kinds'
+import { type FaultState, listScheduledFaults } from '#runtime/faults/schedule'
 import { type Step, TRAFFIC } from './case.ts'
 import type { State } from './state.ts'
 

@@ -2,8 +2,8 @@
  * Plays one case under one reading of the tolerances, and judges it from all of its states. Nothing acts on the cluster
  * during the window of an `eventually`, so the judge decides it at once by recording ahead of the script's own time.
  */
-import type { Cluster } from '#cluster/cluster'
-import type { Fault } from '#faults/kinds'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { Fault } from '#runtime/faults/kinds'
 import { type Condition, getPropertyName, type OracleCase, type PropertyStep, type Step } from './case.ts'
 import { Recorder } from './recorder.ts'
 import {

@@ -1,6 +1,7 @@
 /** One state of a cluster, and what a condition returns in it. */
-import type { FaultOwner } from '#faults/schedule'
+
 import { type ApiObject, type Deployment, type Node, type Pod } from '#protocol/objects'
+import type { FaultOwner } from '#runtime/faults/schedule'
 import type { Condition, Query } from './case.ts'
 
 export interface State {

@@ -1,4 +1,4 @@
-import { loadProgram } from '#cli/library/node'
+import { loadProgram } from '#cli/public-api/node'
 
 /** Returns the option `images` for `runCheckoutScenario`. */
 export const loadCheckoutImages = () =>

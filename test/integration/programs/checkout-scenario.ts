@@ -1,5 +1,5 @@
 /** Two programs that talk to each other. It has no imports of values, so that it runs unchanged in a browser. */
-import type { Cluster } from '#machines/index'
+import type { Cluster } from '#runtime/public-api/index'
 
 export const PASSWORD = 'correct-horse-battery'
 

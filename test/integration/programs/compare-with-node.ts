@@ -5,8 +5,8 @@ import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
-import type { Cluster } from '#machines/index'
+import { formatCrashCause, listProgramCrashes } from '#runtime/cluster-state/queries/programs'
+import type { Cluster } from '#runtime/public-api/index'
 import type { Launcher } from '#test/support/launcher'
 
 async function findFreePort(): Promise<number> {

@@ -1,7 +1,7 @@
 /** Long-lived connections of programs: dead peers, watches, streams through an Ingress, and gRPC. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 
 const pod = (name: string, node: string, container: string) =>
   `{apiVersion: v1, kind: Pod, metadata: {name: ${name}, labels: {app: ${name}}}, spec: {nodeName: ${node}, restartPolicy: Never, containers: [{name: main, ${container}}]}}`

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { loadProgram } from '#cli/library/node'
-import { formatFailure } from '#cli/runs/verdict'
-import { listScheduledFaults } from '#faults/schedule'
-import { scenario } from '#machines/index'
-import { checkScenario, formatDiagnostics } from '#machines/testing'
-import { runScenario, type ScenarioBody } from '#testing/scenario/scenario'
+import { loadProgram } from '#cli/public-api/node'
+import { formatFailure } from '#cli/testing/runs/verdict'
+import { listScheduledFaults } from '#runtime/faults/schedule'
+import { scenario } from '#runtime/public-api/index'
+import { checkScenario, formatDiagnostics } from '#runtime/public-api/testing'
+import { runScenario, type ScenarioBody } from '#runtime/testing/scenario/scenario'
 
 const images = [{ image: 'basket', program: await loadProgram(new URL('fixtures/basket.mjs', import.meta.url)) }]
 

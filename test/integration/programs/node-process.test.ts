@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#machines/index'
 import type { ProgramEffect } from '#protocol/program'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 import { createScriptedProgram } from '#test/support/scripted-program'
 import { sampleRows } from '#test/support/soak'
 

@@ -6,7 +6,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
-import { createCluster } from '#machines/index'
+import { createCluster } from '#runtime/public-api/index'
 import { createLauncher } from '#test/support/launcher'
 import { expectSameAsNode } from './compare-with-node.ts'
 

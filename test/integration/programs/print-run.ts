@@ -1,7 +1,7 @@
 /** Runs main.mjs of the working directory in a pod, and prints what identifies the run. */
 import { loadProgram } from '#cli/programs/load-program'
-import { createCluster } from '#machines/index'
 import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
+import { createCluster } from '#runtime/public-api/index'
 import { createLogHasher } from '../determinism/digest.ts'
 
 const program = await loadProgram('main.mjs')

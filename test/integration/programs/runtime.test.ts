@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
-import { createCluster } from '#machines/index'
+import { createCluster } from '#runtime/public-api/index'
 import { createSymbolicLink } from '#test/support/prerequisites'
 import { DrivenProgram, loadSource } from '#test/support/program-instance'
 

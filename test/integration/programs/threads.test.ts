@@ -5,11 +5,11 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { requireWorkingNode } from '#cli/programs/self-test'
 import { ProgramThread } from '#cli/programs/thread'
 import { provideWorkerFile } from '#cli/programs/worker-file'
-import { type Cluster, createCluster, scenario } from '#machines/index'
 import type { Program, ProgramInstance } from '#protocol/program'
 import { registerProgram, requireProgram } from '#protocol/program-registry'
+import { type Cluster, createCluster, scenario } from '#runtime/public-api/index'
+import { checkScenario } from '#runtime/testing/search/seeds'
 import { loadSource } from '#test/support/program-instance'
-import { checkScenario } from '#testing/search/seeds'
 
 const POD =
   '{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}'

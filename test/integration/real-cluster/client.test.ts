@@ -1,13 +1,13 @@
 /** `request` and `traffic` over a scripted connection. client-script.test.ts tests what runs in the pod. */
 import { beforeEach, expect, test, vi } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createRealCluster } from '#cluster/real/real-cluster'
-import type { TrafficOptions } from '#cluster/traffic/traffic'
 import type { core } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createRealCluster } from '#runtime/cluster/real/real-cluster'
+import type { TrafficOptions } from '#runtime/cluster/traffic/traffic'
+import type { TestRun } from '#runtime/testing/engine/run'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
+import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { ScriptedConnection } from '#test/support/scripted-connection'
-import type { TestRun } from '#testing/engine/run'
-import type { ScenarioContext } from '#testing/scenario/context'
-import { runScenario, scenario } from '#testing/scenario/scenario'
 
 let server: ScriptedConnection
 let cluster: Cluster

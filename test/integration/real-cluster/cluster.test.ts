@@ -1,15 +1,15 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { matchers } from '#cli/library/vitest/matchers'
-import type { Cluster } from '#cluster/cluster'
-import { createRealCluster } from '#cluster/real/real-cluster'
-import { listIgnoredOptions } from '#cluster/real-connection/support'
-import { addStorageWriteListener } from '#control-plane/kube-apiserver/storage/write-listeners'
+import { matchers } from '#cli/public-api/vitest/matchers'
+import { addStorageWriteListener } from '#machines/control-plane/kube-apiserver/storage/write-listeners'
 import type { ApiObject } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createRealCluster } from '#runtime/cluster/real/real-cluster'
+import { listIgnoredOptions } from '#runtime/cluster/real-connection/support'
+import { passes } from '#runtime/testing/engine/evaluation/passes'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
+import { type RunScenarioOptions, runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { ScriptedConnection } from '#test/support/scripted-connection'
-import { passes } from '#testing/engine/evaluation/passes'
-import type { ScenarioContext } from '#testing/scenario/context'
-import { type RunScenarioOptions, runScenario, scenario } from '#testing/scenario/scenario'
 
 let server: ScriptedConnection
 let cluster: Cluster

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { formatDiagnostics, runScenario } from '#machines/testing'
+import { formatDiagnostics, runScenario } from '#runtime/public-api/testing'
+import { runSearch } from '#runtime/testing/search/search'
 import { jobApplication } from '#test/support/recovery/applications'
 import { APPLICATIONS, planRecoveryRun } from '#test/support/recovery/plan'
 import { sampleRows } from '#test/support/soak'
-import { runSearch } from '#testing/search/search'
 
 const runs = APPLICATIONS.map((_, i) => planRecoveryRun(i + 1))
 

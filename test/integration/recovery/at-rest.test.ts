@@ -1,7 +1,7 @@
 /** Each check at rest must be able to fail, so these tests damage a cluster and keep it from repairing itself. */
 import { beforeAll, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { listProblemsAtRest } from '#test/support/recovery/at-rest'
 import { AGENT, createDatabase, createService } from '#test/support/recovery/manifests'
 

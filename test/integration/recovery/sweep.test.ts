@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { deriveRandom } from '#runtime/actor/contract'
+import { deriveRandom } from '#actor-model/contract'
 import { listMoments, listProblemsAfter, SWEEPS } from '#test/support/recovery/sweep'
 import { IS_SOAK } from '#test/support/soak'
 

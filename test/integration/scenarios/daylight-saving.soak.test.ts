@@ -1,11 +1,11 @@
 /** This example is too long to repeat under faults and mutations, as the others are. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import { drawTimeline } from '#inspection/pictures/draw'
-import { TraceRecorder } from '#inspection/recording/recorder'
-import { ClusterTrace } from '#inspection/trace/trace'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario } from '#testing/scenario/scenario'
+import { createCluster } from '#runtime/cluster/create'
+import { drawTimeline } from '#runtime/inspection/pictures/draw'
+import { TraceRecorder } from '#runtime/inspection/recording/recorder'
+import { ClusterTrace } from '#runtime/inspection/trace/trace'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario } from '#runtime/testing/scenario/scenario'
 import { daylightSavingScenario } from '../../../docs/examples/scenarios/daylight-saving.ts'
 
 test('a month of CronJobs passes, and its timeline labels the days', () => {

@@ -1,9 +1,9 @@
 /** Runs each scenario in docs/examples/scenarios without faults. The soak adds random faults, and tries 200 seeds. */
 import { describe, expect, test } from 'vitest'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario } from '#runtime/testing/scenario/scenario'
+import { checkScenario } from '#runtime/testing/search/seeds'
 import { IS_SOAK } from '#test/support/soak'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario } from '#testing/scenario/scenario'
-import { checkScenario } from '#testing/search/seeds'
 import { EXAMPLE_SCENARIOS, SOAK_OPTIONS } from './fixtures.ts'
 
 describe.each(Object.entries(EXAMPLE_SCENARIOS))('%s', (_, scenario) => {

@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario } from '#testing/scenario/scenario'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario } from '#runtime/testing/scenario/scenario'
 import { VARIANTS } from '../../../docs/examples/fault-recipes/variants.ts'
 
 const REASONS: Readonly<Record<keyof typeof VARIANTS, RegExp>> = {

@@ -1,7 +1,7 @@
 /** The scenarios in docs/examples/scenarios, and the options with which they are checked. */
 import { fileURLToPath } from 'node:url'
-import type { Scenario } from '#testing/scenario/scenario'
-import type { CheckScenarioOptions } from '#testing/search/seeds'
+import type { Scenario } from '#runtime/testing/scenario/scenario'
+import type { CheckScenarioOptions } from '#runtime/testing/search/seeds'
 import { nodeDrainScenario } from '../../../docs/examples/scenarios/drained-node.ts'
 import { controlPlaneLossScenario } from '../../../docs/examples/scenarios/lost-control-plane.ts'
 import { etcdLeaderLossScenario } from '../../../docs/examples/scenarios/lost-leader.ts'

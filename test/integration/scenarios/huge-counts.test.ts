@@ -4,9 +4,9 @@
  */
 
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#machines/index'
+import { UsageError } from '#actor-model/options/usage-error'
 import type { ApiObject } from '#protocol/objects'
-import { UsageError } from '#runtime/base/options/usage-error'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 
 const MAX = 2 ** 31 - 1
 const labels = { app: 'a' }

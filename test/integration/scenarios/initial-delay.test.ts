@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#machines/index'
+import { createCluster } from '#runtime/public-api/index'
 
 test('a kubelet that has just started respects initialDelaySeconds', () => {
   const cluster = createCluster({ nodes: 1 })

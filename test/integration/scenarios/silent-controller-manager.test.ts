@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import type { Fault } from '#faults/kinds'
-import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, scenario } from '#testing/scenario/scenario'
+import { createCluster } from '#runtime/cluster/create'
+import type { Fault } from '#runtime/faults/kinds'
+import { formatDiagnostics } from '#runtime/testing/engine/verdict'
+import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { web } from '../explanations/questions.ts'
 
 const OPTIONS = { nodes: 2 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 import { Client } from '#test/support/api-server/fuzz-client'
 import { deploy, podYaml } from './pod-helpers.ts'
 

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { KUBERNETES_VERSIONS } from '#api/versions/releases'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 
 describe.each(KUBERNETES_VERSIONS)('an empty cluster of %s', (kubernetesVersion) => {
   let cluster: Cluster

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { encodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/encode'
+import { encodeProtobuf } from '#machines/control-plane/kube-apiserver/http/protobuf/encode'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { Client as HttpClient } from '#test/support/api-server/fuzz-client'
 import { makePod } from '#test/support/make-pod'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { defineController, scenario } from '#machines/index'
-import { exploreFaults } from '#machines/testing'
+import { defineController, scenario } from '#runtime/public-api/index'
+import { exploreFaults } from '#runtime/public-api/testing'
 
 const controller = defineController({
   for: { group: 'example.com', kind: 'App' },

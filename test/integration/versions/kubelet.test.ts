@@ -1,7 +1,7 @@
 /** Changes to nodes and their endpoints that have no feature gate, each in the releases before and after it. */
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { deploy, getCondition, podYaml } from './pod-helpers.ts'
 
 const APP = 'containers: [{name: app, image: nginx}]'

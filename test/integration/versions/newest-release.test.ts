@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
-import { detectGatedFieldsInDump } from '#cluster-core/topology/dump'
-import { encodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/encode'
+import { encodeProtobuf } from '#machines/control-plane/kube-apiserver/http/protobuf/encode'
+import { createCluster } from '#runtime/cluster/create'
+import { detectGatedFieldsInDump } from '#runtime/cluster-state/topology/dump'
 import { Client } from '#test/support/api-server/fuzz-client'
 import { deploy, podYaml } from './pod-helpers.ts'
 

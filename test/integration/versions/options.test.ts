@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
-import { createCluster } from '#cluster/create'
-import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
+import { createCluster } from '#runtime/cluster/create'
+import { type ClusterOptions, resolveClusterOptions } from '#runtime/cluster-state/options/options'
 import { makePod } from '#test/support/make-pod'
 
 const createApi = (options: ClusterOptions) => createCluster({ apiOnly: true, ...options })

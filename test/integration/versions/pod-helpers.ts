@@ -1,9 +1,9 @@
 /** Runs pods on a single node of a chosen release. */
 
 import type { KubernetesVersion } from '#api/versions/releases'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import type { core } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 
 const booted = new Map<KubernetesVersion, Cluster>()
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { getPodStatus, listEvents } from '../kubelet/helpers.ts'
 import { deploy, getCondition, podYaml } from './pod-helpers.ts'
 

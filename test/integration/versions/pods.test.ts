@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { observeSymptoms } from '#check/observation/symptoms'
 import { formatSchedulingExplanation } from '#cli/output/scheduling-explanation'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { listWorkloads } from '#cluster/waits/readiness'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { listWorkloads } from '#runtime/cluster/waits/readiness'
+import { observeSymptoms } from '#runtime/manifest-check/observation/symptoms'
 import { getPodStatus, listEvents } from '../kubelet/helpers.ts'
 import { deploy, getCondition, podYaml } from './pod-helpers.ts'
 

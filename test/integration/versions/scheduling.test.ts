@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { omitPostFilterMessage } from '#api/scheduling/fit-error'
-import { observeSymptoms } from '#check/observation/symptoms'
-import { createCluster } from '#cluster/create'
-import { listWorkloads } from '#cluster/waits/readiness'
-import { formatExplanation } from '#inspection/explanations/format'
+import { createCluster } from '#runtime/cluster/create'
+import { listWorkloads } from '#runtime/cluster/waits/readiness'
+import { formatExplanation } from '#runtime/inspection/explanations/format'
+import { observeSymptoms } from '#runtime/manifest-check/observation/symptoms'
 import { deploy, podYaml } from './pod-helpers.ts'
 
 const TAINTED_NODE =

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { findGateSpec } from '#api/versions/features'
 import { FEATURE_GATES } from '#api/versions/gate-table'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 
 const base = createCluster({ kubernetesVersion: '1.37', apiOnly: true })
 const listReported = ({ assumptions }: Cluster) =>

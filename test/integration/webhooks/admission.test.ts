@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
 import type { AdmissionRequest } from '#protocol/webhook'
+import { createCluster } from '#runtime/cluster/create'
 import { BACKEND, createConfigMap, register, rule } from '#test/support/fixtures/webhooks'
 
 const seen: AdmissionRequest[] = []

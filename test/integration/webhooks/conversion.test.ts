@@ -1,10 +1,10 @@
 import { rootCertificates } from 'node:tls'
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import { runKubectl } from '#cluster/commands/run-kubectl'
-import { createCluster } from '#cluster/create'
 import type { WatchEvents, WatchFailed } from '#protocol/api'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { runKubectl } from '#runtime/cluster/commands/run-kubectl'
+import { createCluster } from '#runtime/cluster/create'
 import { Client } from '#test/support/api-server/fuzz-client'
 import { BACKEND, buildGearCrd, convertGear, type Gear, SERVICE_CONFIG } from '#test/support/fixtures/webhooks'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import type { ApiRequest } from '#protocol/api'
+import { createCluster } from '#runtime/cluster/create'
 import { register, rule } from '#test/support/fixtures/webhooks'
 
 const target = { namespace: 'default', name: 'a' }

@@ -1,10 +1,10 @@
 import { rootCertificates } from 'node:tls'
 import { expect, test } from 'vitest'
 import type { RegisteredApiService } from '#api/meta/api-service'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { BACKEND, createConfigMap, register, rule, SERVICE_CONFIG } from '#test/support/fixtures/webhooks'
-import { runScenario, scenario } from '#testing/scenario/scenario'
 
 const base = createCluster({ nodes: 1 })
 base.apply(BACKEND)

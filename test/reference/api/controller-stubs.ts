@@ -1,12 +1,12 @@
 /** Emulates the controllers that ran alongside the recorded API server. The replay runs only an API server. */
 
 import type { ResourceQuota } from '#api/quota/usage'
-import { getResourceCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import { getResourceCache } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import {
   aggregateClusterRoleRules,
   type ClusterRole,
-} from '#control-plane/kube-controller-manager/controllers/clusterrole-aggregation/rules'
-import { recomputeQuotaStatus } from '#control-plane/kube-controller-manager/controllers/resourcequota/status'
+} from '#machines/control-plane/kube-controller-manager/controllers/clusterrole-aggregation/rules'
+import { recomputeQuotaStatus } from '#machines/control-plane/kube-controller-manager/controllers/resourcequota/status'
 import type { ApiserverHarness } from '#test/support/api-server/harness'
 import { features } from '#test/support/profile'
 

@@ -1,5 +1,5 @@
 /** The users that the static tokens of the recorded API server identify. */
-import { ANONYMOUS_USER } from '#control-plane/kube-apiserver/http'
+import { ANONYMOUS_USER } from '#machines/control-plane/kube-apiserver/http'
 import type { UserInfo } from '#protocol/api'
 
 const GROUPS_BY_USER: Readonly<Record<string, readonly string[]>> = {

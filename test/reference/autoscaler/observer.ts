@@ -1,13 +1,13 @@
 /** Writes down what the autoscaler of a simulated cluster does, in the terms of a recording. */
 
 import type { EventObject } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { CloudErrorResponse, CloudRequest, CloudResponse } from '#protocol/cloud'
 import { DELETION_CANDIDATE_TAINT, TO_BE_DELETED_TAINT } from '#protocol/cluster-autoscaler'
 import type { DeleteNodesArgs, IncreaseSizeArgs } from '#protocol/node-pool'
 import type { Event } from '#protocol/objects'
 import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { type AutoscalerRun, getApp, getPoolName, type Outcome, type TimelineEntry } from './recording.ts'
 
 const AUTOSCALER_MACHINES = ['cluster-autoscaler', 'node-removal']

@@ -1,11 +1,11 @@
 /** Translates the inputs of an autoscaler recording to the options of a cluster. */
 
+import { toMilliseconds } from '#actor-model/contract'
 import { parseQuantityValue } from '#api/meta/quantity'
-import type { NodePool } from '#cluster-core/options/node-options'
-import type { ClusterOptions } from '#cluster-core/options/options'
 import type { CloudProvider } from '#protocol/cloud'
 import type { AutoscalerSettings } from '#protocol/cluster-autoscaler'
-import { toMilliseconds } from '#runtime/actor/contract'
+import type { NodePool } from '#runtime/cluster-state/options/node-options'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import type { AutoscalerRecording, RecordedPool } from './recording.ts'
 
 /** The simulated kubelet keeps this much back from allocatable, and the scripted one kept nothing. */

@@ -1,9 +1,9 @@
 /** Runs the steps of an autoscaler recording on a cluster with real kubelets, and plays the parts of its script. */
 
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { Manifest } from '#cluster-core/queries/resource-types'
 import type { core } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { Manifest } from '#runtime/cluster-state/queries/resource-types'
 import { AutoscalerObserver } from './observer.ts'
 import { getScanIntervalMs, getValidSize, INIT_IMAGE, toClusterOptions } from './options.ts'
 import { type AutoscalerRecording, type AutoscalerRun, getPoolName, type Step } from './recording.ts'

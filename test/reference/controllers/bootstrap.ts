@@ -4,9 +4,9 @@
  */
 
 import { join } from 'node:path'
-import { createCluster } from '#cluster/create'
-import { getResourceCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import { getResourceCache } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiObject, Service } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 import { ApiserverHarness } from '#test/support/api-server/harness'
 import { RecordingComparison } from '#test/support/api-server/recording-comparison'
 import { profile } from '#test/support/profile'

@@ -1,8 +1,8 @@
 /** Compares constants that no recording exercises with the values in the upstream source. */
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { evaluatePdb } from '#control-plane/kube-controller-manager/controllers/disruption/evaluate'
-import { getTimeUntilDisruptionStaleMs } from '#control-plane/kube-controller-manager/controllers/disruption/stale-condition'
+import { evaluatePdb } from '#machines/control-plane/kube-controller-manager/controllers/disruption/evaluate'
+import { getTimeUntilDisruptionStaleMs } from '#machines/control-plane/kube-controller-manager/controllers/disruption/stale-condition'
 import { CREATION_TIMESTAMP, makeCaches, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 import { makeBudget } from '#test/support/fixtures/disruption'
 import { getRecordingsDir, readJsonFile } from '../recording-files.ts'

@@ -1,7 +1,7 @@
 /** Reconstructs component flags and unrelated pods of the recorded cluster from the notes of a trace. */
 
-import type { ClusterOptions } from '#cluster-core/options/options'
 import type { ApiObject } from '#protocol/objects'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { POD_METRICS_RESOURCE } from './pod-metrics.ts'
 import type { ControllerTrace } from './trace.ts'

@@ -4,8 +4,8 @@
  */
 
 import { join } from 'node:path'
-import type { Cluster } from '#cluster/cluster'
 import type { Lease } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
 import { bootWithSeed } from '#test/support/boot-with-seed'
 import { type RecordingFamily, summarizeOutcomes } from '../family.ts'
 import { RECORDED_RELEASE } from '../recorded-release.ts'

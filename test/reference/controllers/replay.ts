@@ -4,13 +4,13 @@
  */
 
 import { buildCreateRequest } from '#client/requests'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import { findLatestEtcdStore } from '#cluster-core/queries/objects'
-import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
-import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import type { MvccKeyChange } from '#machines/control-plane/etcd/mvcc/store'
+import { isLiveKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApiObject, Event, Node, Pod, VolumeAttachment } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import { findLatestEtcdStore } from '#runtime/cluster-state/queries/objects'
 import { inferClusterOptions, inferKwokNodes, planUnrelatedFailingPod } from './environment.ts'
 import { RecordedKubeletTimes, resetsStartTimeOnExit } from './kubelet-timing.ts'
 import { TracePlaceholderResolver } from './placeholder-resolver.ts'

@@ -1,6 +1,6 @@
 /** Replays recorded controller scenarios, with one family per category. */
 import { join } from 'node:path'
-import { builtInControllers } from '#control-plane/kube-controller-manager/controllers/index'
+import { builtInControllers } from '#machines/control-plane/kube-controller-manager/controllers/index'
 import { createUnreplayableOutcome, type RecordingFamily, type ReplayOutcome, summarizeOutcomes } from '../family.ts'
 import { listBaseNames, readJsonFile } from '../recording-files.ts'
 import { diffTimelines, type TraceDifference } from './compare.ts'

@@ -1,9 +1,9 @@
 /** Runs a recorded experiment on the simulator. */
 import { isPodReady } from '#client/controller/pod-utils'
-import type { Cluster } from '#cluster/cluster'
-import { KubectlError } from '#cluster/commands/kubectl-result'
-import { createCluster } from '#cluster/create'
-import type { Fault } from '#faults/kinds'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { KubectlError } from '#runtime/cluster/commands/kubectl-result'
+import { createCluster } from '#runtime/cluster/create'
+import type { Fault } from '#runtime/faults/kinds'
 import type { CommandResult, Experiment, FaultStep, Observations } from './recording.ts'
 import { formatPlacement, Timeline } from './timeline.ts'
 import { buildJob, buildWorkloads, SERVICE_IPS } from './workloads.ts'

@@ -2,8 +2,8 @@
 import type * as core from 'kubernetes-types/core/v1.js'
 import { findStatusCondition } from '#api/meta/conditions'
 import { isPodReady } from '#client/controller/pod-utils'
-import type { Cluster } from '#cluster/cluster'
 import type { Node, Pod } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
 import type { Change } from './recording.ts'
 
 /** A field that is undefined keeps its previous value. */

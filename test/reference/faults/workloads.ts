@@ -1,7 +1,7 @@
 /** The application that was recorded. node-1 runs the client; node-2, the usual target, runs one pod of every app. */
 
 import type * as core from 'kubernetes-types/core/v1.js'
-import type { Manifest } from '#cluster-core/queries/resource-types'
+import type { Manifest } from '#runtime/cluster-state/queries/resource-types'
 import { makePod } from '#test/support/make-pod'
 import type { Experiment } from './recording.ts'
 

@@ -15,8 +15,8 @@ import {
   EMPTY_CNI_ATTACHMENTS,
   runCniAdd,
   runCniDel,
-} from '#node/cni/bridge'
-import type { IpRangeConfig } from '#node/cni/range-set'
+} from '#machines/node/cni/bridge'
+import type { IpRangeConfig } from '#machines/node/cni/range-set'
 import { CNI_VERSION_INFO, runCniCheck } from '#test/support/cni'
 import { type RecordingFamily, type ReplayOutcome, summarizeOutcomes } from '../family.ts'
 import { readJsonLines } from '../recording-files.ts'

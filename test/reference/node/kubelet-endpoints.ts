@@ -2,9 +2,9 @@
 
 import { join } from 'node:path'
 import { buildGetRequest } from '#client/requests'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import type { ApiResponse } from '#protocol/api'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
 import { type RecordingFamily, summarizeOutcomes } from '../family.ts'
 import { RECORDED_RELEASE } from '../recorded-release.ts'

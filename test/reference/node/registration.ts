@@ -4,11 +4,11 @@
  */
 
 import { buildCreateRequest, buildDeleteRequest } from '#client/requests'
-import type { Cluster } from '#cluster/cluster'
-import { findLatestEtcdStore } from '#cluster-core/queries/objects'
-import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
-import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import type { MvccKeyChange } from '#machines/control-plane/etcd/mvcc/store'
+import { isLiveKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
 import type { ApiObject, Event, Lease } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { findLatestEtcdStore } from '#runtime/cluster-state/queries/objects'
 import { bootWithSeed } from '#test/support/boot-with-seed'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
 import { RECORDED_RELEASE } from '../recorded-release.ts'

@@ -1,7 +1,7 @@
 /** Checks that connections through kube-proxy reach the recorded endpoints or errors, and are distributed uniformly. */
 import { join } from 'node:path'
-import { EMPTY_BALANCER_STATE } from '#node/kube-proxy/balancer'
-import { type ProxyTables, routeConnection } from '#node/kube-proxy/route'
+import { EMPTY_BALANCER_STATE } from '#machines/node/kube-proxy/balancer'
+import { type ProxyTables, routeConnection } from '#machines/node/kube-proxy/route'
 import type { ApiObject, EndpointSlice, Service } from '#protocol/objects'
 import { createCaseFamily } from '../family.ts'
 import { readJsonFile } from '../recording-files.ts'

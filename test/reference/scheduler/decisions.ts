@@ -3,25 +3,31 @@
  * scores, the best nodes and the failure message.
  */
 
-import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { type PodInfo, toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { parseSchedulerConfiguration } from '#control-plane/kube-scheduler/configuration/configuration'
-import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration/field-reader'
+import type { SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { type PodInfo, toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { parseSchedulerConfiguration } from '#machines/control-plane/kube-scheduler/configuration/configuration'
+import { formatConfigProblem } from '#machines/control-plane/kube-scheduler/configuration/field-reader'
 import {
   formatFitError,
   getUnschedulablePlugins,
   NO_NODES_AVAILABLE_MESSAGE,
-} from '#control-plane/kube-scheduler/framework/diagnosis'
-import type { PluginRejection } from '#control-plane/kube-scheduler/framework/filtering'
-import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
-import { DEFAULT_SCHEDULER_PROFILE, type SchedulerProfile } from '#control-plane/kube-scheduler/framework/profile'
-import { findHighestScoringNodes, runScorePlugins } from '#control-plane/kube-scheduler/framework/scoring'
-import { schedulingGatesPlugin } from '#control-plane/kube-scheduler/plugins/scheduling-gates'
+} from '#machines/control-plane/kube-scheduler/framework/diagnosis'
+import type { PluginRejection } from '#machines/control-plane/kube-scheduler/framework/filtering'
+import { findNodesThatFitPod, runPreFilterPlugins } from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import {
+  DEFAULT_SCHEDULER_PROFILE,
+  type SchedulerProfile,
+} from '#machines/control-plane/kube-scheduler/framework/profile'
+import { findHighestScoringNodes, runScorePlugins } from '#machines/control-plane/kube-scheduler/framework/scoring'
+import { schedulingGatesPlugin } from '#machines/control-plane/kube-scheduler/plugins/scheduling-gates'
 import {
   getLowerPriorityNominatedPods,
   type PreemptionCandidate,
-} from '#control-plane/kube-scheduler/preemption/dry-run'
-import { type PostFilterResult, runPostFilterPlugins } from '#control-plane/kube-scheduler/preemption/post-filter'
+} from '#machines/control-plane/kube-scheduler/preemption/dry-run'
+import {
+  type PostFilterResult,
+  runPostFilterPlugins,
+} from '#machines/control-plane/kube-scheduler/preemption/post-filter'
 import type { Pod } from '#protocol/objects'
 import { createCaseFamily, type RecordingFamily } from '../family.ts'
 import {

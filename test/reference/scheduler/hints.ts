@@ -1,7 +1,7 @@
 /** Compares the cluster events derived from an object change, and each plugin's queueing hint for each pending pod. */
 
-import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import type { SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   classifyAssignedPodUpdate,
   classifyNodeUpdate,
@@ -10,8 +10,8 @@ import {
   PLUGINS_BY_SCHEDULING_EVENT,
   type SchedulingEventType,
   STORAGE_KIND_BY_RESOURCE,
-} from '#control-plane/kube-scheduler/queue/cluster-events'
-import { runQueueingHint } from '#control-plane/kube-scheduler/queue/hints'
+} from '#machines/control-plane/kube-scheduler/queue/cluster-events'
+import { runQueueingHint } from '#machines/control-plane/kube-scheduler/queue/hints'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
 import { createCaseFamily, type RecordingFamily } from '../family.ts'
 import {

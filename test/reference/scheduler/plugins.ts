@@ -3,18 +3,18 @@
  * those that an earlier plugin rejected), and its raw and normalized scores.
  */
 
-import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { type ExistingNodeInfo, hasNodeObject } from '#control-plane/kube-scheduler/cache/node-info'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import type { SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { type ExistingNodeInfo, hasNodeObject } from '#machines/control-plane/kube-scheduler/cache/node-info'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   findNodesThatFitPod,
   getActiveFilterPlugins,
   runPreFilterPlugins,
-} from '#control-plane/kube-scheduler/framework/find-nodes'
-import { getFrameworkForProfile } from '#control-plane/kube-scheduler/framework/registry'
-import { type NodeScoreResult, runScorePlugins } from '#control-plane/kube-scheduler/framework/scoring'
-import { schedulingGatesPlugin } from '#control-plane/kube-scheduler/plugins/scheduling-gates'
-import { getNominatedPodsForNode } from '#control-plane/kube-scheduler/queue/nominations'
+} from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import { getFrameworkForProfile } from '#machines/control-plane/kube-scheduler/framework/registry'
+import { type NodeScoreResult, runScorePlugins } from '#machines/control-plane/kube-scheduler/framework/scoring'
+import { schedulingGatesPlugin } from '#machines/control-plane/kube-scheduler/plugins/scheduling-gates'
+import { getNominatedPodsForNode } from '#machines/control-plane/kube-scheduler/queue/nominations'
 import { createCaseFamily, createUnreplayableOutcome, type RecordingFamily, type ReplayOutcome } from '../family.ts'
 import {
   expandNodeScores,

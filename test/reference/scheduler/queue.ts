@@ -4,10 +4,10 @@
  * ends.
  */
 
-import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
-import { moveAllToActiveOrBackoffQueue } from '#control-plane/kube-scheduler/event-handlers'
-import type { SchedulingEvent, SchedulingEventType } from '#control-plane/kube-scheduler/queue/cluster-events'
-import { isPodWorthRequeuing } from '#control-plane/kube-scheduler/queue/hints'
+import { EMPTY_SCHEDULER_CACHE } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { moveAllToActiveOrBackoffQueue } from '#machines/control-plane/kube-scheduler/event-handlers'
+import type { SchedulingEvent, SchedulingEventType } from '#machines/control-plane/kube-scheduler/queue/cluster-events'
+import { isPodWorthRequeuing } from '#machines/control-plane/kube-scheduler/queue/hints'
 import {
   addPodToQueue,
   addUnschedulablePod,
@@ -20,7 +20,7 @@ import {
   popNextPod,
   type QueuedPod,
   type SchedulingQueue,
-} from '#control-plane/kube-scheduler/queue/queue'
+} from '#machines/control-plane/kube-scheduler/queue/queue'
 import type { Node, Pod } from '#protocol/objects'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { createCaseFamily, type RecordingFamily } from '../family.ts'

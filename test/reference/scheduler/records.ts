@@ -5,11 +5,11 @@ import {
   type SchedulerCache,
   upsertCachedNode,
   upsertCachedPod,
-} from '#control-plane/kube-scheduler/cache/cache'
-import { handleInformerChanges } from '#control-plane/kube-scheduler/event-handlers'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
-import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
-import { EMPTY_SCHEDULING_QUEUE } from '#control-plane/kube-scheduler/queue/queue'
+} from '#machines/control-plane/kube-scheduler/cache/cache'
+import { handleInformerChanges } from '#machines/control-plane/kube-scheduler/event-handlers'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
+import { addNominatedPod } from '#machines/control-plane/kube-scheduler/queue/nominations'
+import { EMPTY_SCHEDULING_QUEUE } from '#machines/control-plane/kube-scheduler/queue/queue'
 import type { ApiObject, core, Namespace, Node, Pod, Service } from '#protocol/objects'
 import { createListEvent } from '#test/support/fixtures/scheduler'
 import { readJsonLines } from '../recording-files.ts'

@@ -3,14 +3,17 @@
  * more nodes, node sampling and the next start index are compared too.
  */
 import { formatRfc3339, parseTime } from '#base/time/time'
-import { assumePod, removeCachedPod, type SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { listNodeNamesRoundRobin } from '#control-plane/kube-scheduler/cache/node-tree'
-import { type PodInfo, toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { formatFitError } from '#control-plane/kube-scheduler/framework/diagnosis'
-import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
-import { DEFAULT_SCHEDULER_PROFILE, type SchedulerProfile } from '#control-plane/kube-scheduler/framework/profile'
-import { findHighestScoringNodes, runScorePlugins } from '#control-plane/kube-scheduler/framework/scoring'
-import { runPostFilterPlugins } from '#control-plane/kube-scheduler/preemption/post-filter'
+import { assumePod, removeCachedPod, type SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { listNodeNamesRoundRobin } from '#machines/control-plane/kube-scheduler/cache/node-tree'
+import { type PodInfo, toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { formatFitError } from '#machines/control-plane/kube-scheduler/framework/diagnosis'
+import { findNodesThatFitPod, runPreFilterPlugins } from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import {
+  DEFAULT_SCHEDULER_PROFILE,
+  type SchedulerProfile,
+} from '#machines/control-plane/kube-scheduler/framework/profile'
+import { findHighestScoringNodes, runScorePlugins } from '#machines/control-plane/kube-scheduler/framework/scoring'
+import { runPostFilterPlugins } from '#machines/control-plane/kube-scheduler/preemption/post-filter'
 import type { Pod } from '#protocol/objects'
 import { createCaseFamily, type RecordingFamily, type ReplayOutcome } from '../family.ts'
 import {

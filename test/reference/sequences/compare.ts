@@ -1,5 +1,5 @@
 /** Finds the round in which a replay of a sequence departs from its recording. */
-import { diffClusterStates, type StateDifference } from '#testing/search/normalized-state'
+import { diffClusterStates, type StateDifference } from '#runtime/testing/search/normalized-state'
 import { normalizeObject, normalizeRefusal } from './normalize.ts'
 import type { RecordedObject, Recording, Round, Sequence } from './types.ts'
 

@@ -1,7 +1,7 @@
 /** Masks what two control planes choose independently: random names, UIDs, addresses, ports and times. */
 import { isRecord } from '#base/collections/records'
-import { compareAsJson, markObservedGeneration, TIMESTAMP } from '#testing/search/normalized-state'
-import { UUID } from '#testing/search/placeholders'
+import { compareAsJson, markObservedGeneration, TIMESTAMP } from '#runtime/testing/search/normalized-state'
+import { UUID } from '#runtime/testing/search/placeholders'
 import { RANDOM_SUFFIX } from '../controllers/normalize.ts'
 import type { RecordedObject } from './types.ts'
 

@@ -1,8 +1,8 @@
 /** Plays recorded sequences on the simulator. */
 import { formatRfc3339Micro } from '#base/time/time'
 import { buildPatchRequest } from '#client/requests'
-import { QUOTA_RESYNC_PERIOD_MS } from '#control-plane/kube-controller-manager/controllers/resourcequota/resource-quota'
-import { createCluster } from '#machines/index'
+import { QUOTA_RESYNC_PERIOD_MS } from '#machines/control-plane/kube-controller-manager/controllers/resourcequota/resource-quota'
+import { createCluster } from '#runtime/public-api/index'
 import { Client } from '#test/support/api-server/fuzz-client'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
 import { type Divergence, findDivergence } from './compare.ts'

@@ -1,8 +1,8 @@
 /** The tests whose verdicts are compared between the simulator and a real cluster. */
 import { type Cluster, createCluster, type Scenario, scenario } from 'kube-orrery'
 import type { AnyStateMachine } from 'xstate'
-import type { ClusterOptions } from '#cluster-core/options/options'
-import type { ModelTest } from '#testing/model/test-options'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
+import type { ModelTest } from '#runtime/testing/model/options/test-options'
 import { CONFIGURATION_CASES } from './cases/configuration.ts'
 import { DEPLOYMENT_CASES } from './cases/deployments.ts'
 import { HOOK_CASES } from './cases/hooks.ts'

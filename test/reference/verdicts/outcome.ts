@@ -1,8 +1,8 @@
 /** Reduces a verdict to what the simulator and a real cluster must agree on, and compares the two. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { KUBERNETES_VERSIONS, type KubernetesVersion } from '#api/versions/releases'
-import { runModel, type Verdict, type VerdictStatus } from '#machines/testing'
-import { executeScenario } from '#testing/scenario/scenario'
+import { runModel, type Verdict, type VerdictStatus } from '#runtime/public-api/testing'
+import { executeScenario } from '#runtime/testing/scenario/scenario'
 import { createTest } from './cases.ts'
 import type { KnownDifference, VerdictCase } from './types.ts'
 

@@ -1,7 +1,7 @@
 /** Steps and queries for the objects of `manifests.ts`. */
-import type { Cluster } from '#cluster/cluster'
-import type { VersionedManifest } from '#cluster-core/queries/resource-types'
-import type { ScenarioContext } from '#testing/scenario/context'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { VersionedManifest } from '#runtime/cluster-state/queries/resource-types'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
 import { NEW_IMAGE } from './manifests.ts'
 
 /** The limit of most waits. A test that fails on purpose takes this long on a real cluster. */

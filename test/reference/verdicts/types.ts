@@ -1,8 +1,8 @@
 import type { AnyStateMachine } from 'xstate'
-import type { Cluster } from '#cluster/cluster'
-import type { Manifests } from '#cluster-core/queries/resource-types'
-import type { ModelTest } from '#testing/model/test-options'
-import type { ScenarioBody } from '#testing/scenario/scenario'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { Manifests } from '#runtime/cluster-state/queries/resource-types'
+import type { ModelTest } from '#runtime/testing/model/options/test-options'
+import type { ScenarioBody } from '#runtime/testing/scenario/scenario'
 
 /** Why the verdicts of a test may differ. Such a test still runs on both sides, and counts towards the agreement. */
 export interface KnownDifference {

@@ -1,4 +1,6 @@
 /** A minimal etcd for API server tests: keys with revisions, transactions, history and a single watch. */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type {
   EtcdErrorResponse,
   EtcdResponse,
@@ -11,7 +13,6 @@ import type {
   TxnOperationReply,
   TxnRequest,
 } from '#protocol/etcd'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export class FakeEtcd {
   revision = 1

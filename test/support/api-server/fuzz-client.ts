@@ -3,10 +3,6 @@
 import type { EventObject } from 'xstate'
 import { SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
 import { ExternalClientGateway } from '#cli/serve/client-gateway'
-import type { Cluster } from '#cluster/cluster'
-import { findLatestWatchCache } from '#cluster-core/queries/objects'
-import { listCurrentApiServers } from '#cluster-core/topology/control-planes'
-import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
 import {
   createPodLogResponse,
   encodeWatchFrames,
@@ -15,9 +11,13 @@ import {
   type RoutedApiRequest,
   routeHttpRequest,
   toHttpResponse,
-} from '#control-plane/kube-apiserver/http'
-import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+} from '#machines/control-plane/kube-apiserver/http'
+import { EMPTY_WATCH_CACHE } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiResponse, WatchEvents } from '#protocol/api'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { findLatestWatchCache } from '#runtime/cluster-state/queries/objects'
+import { listCurrentApiServers } from '#runtime/cluster-state/topology/control-planes'
+import { getControlPlaneEndpoint } from '#runtime/cluster-state/topology/topology'
 
 export interface Request {
   readonly method: string

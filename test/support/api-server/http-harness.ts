@@ -15,7 +15,7 @@ import {
   routeHttpRequest,
   statusToHttpResponse,
   toHttpResponse,
-} from '#control-plane/kube-apiserver/http'
+} from '#machines/control-plane/kube-apiserver/http'
 import type { UserInfo, WatchEvents, WatchFailed } from '#protocol/api'
 import { ApiserverHarness } from './harness.ts'
 

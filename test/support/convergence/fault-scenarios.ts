@@ -1,6 +1,7 @@
 /** The fault scenarios of a controller convergence test. */
-import type { Fault } from '#faults/kinds'
-import { type Address, deriveRandom } from '#runtime/actor/contract'
+
+import { type Address, deriveRandom } from '#actor-model/contract'
+import type { Fault } from '#runtime/faults/kinds'
 import {
   listReflectorAddresses,
   CONTROLLER_MANAGER_ADDRESS as MANAGER,

@@ -1,14 +1,14 @@
 /** The script of a convergence test. It sends the user actions and the reactors' requests whenever its cluster runs. */
 
+import type { Address } from '#actor-model/contract'
+import { UsageError } from '#actor-model/options/usage-error'
 import { findResourceByKind } from '#api/schema/schema'
 import { buildCreateRequest, buildPatchRequest, keyToObjectRequestTarget } from '#client/requests'
-import type { Cluster } from '#cluster/cluster'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import type { Address } from '#runtime/actor/contract'
 import type { EventQueueItem } from '#runtime/actor-system/actor-system'
-import { UsageError } from '#runtime/base/options/usage-error'
-import { normalizeClusterState } from '#testing/search/normalized-state'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { normalizeClusterState } from '#runtime/testing/search/normalized-state'
 import {
   bootTestCluster,
   type ReflectorApiServerChoice,

@@ -4,31 +4,35 @@
  * connection.
  */
 
+import { type ActorSpec, type Address, describeActor } from '#actor-model/contract'
 import { resolveFeatures } from '#api/versions/features'
 import type { ControllerRegistration } from '#client/controller/registration'
 import {
   kubeControllerManagerActor,
   type LeaderElectedProcessInput,
 } from '#client/leader-election/leader-elected-process'
-import { Cluster } from '#cluster/cluster'
-import { buildMachineRegistry } from '#cluster/create'
-import { type ResolvedClusterOptions, resolveClusterOptions, toSystemTimes } from '#cluster-core/options/options'
-import { listClusterControllers } from '#cluster-core/topology/controllers'
-import { createProcessInputFactories } from '#cluster-core/topology/processes'
+import { etcdMemberActor } from '#machines/control-plane/etcd/context'
+import { kubeApiserverActor } from '#machines/control-plane/kube-apiserver/setup'
+import { buildControllerManagerInput } from '#machines/control-plane/kube-controller-manager/process'
+import { reflectorActor } from '#protocol/cache'
+import { CLOUD_DISKS_ADDRESS } from '#protocol/cloud'
+import { type HostInput, type HostUnitInput, hostActor } from '#protocol/host'
+import { ActorSystem } from '#runtime/actor-system/actor-system'
+import { Cluster } from '#runtime/cluster/cluster'
+import { buildMachineRegistry } from '#runtime/cluster/create'
+import {
+  type ResolvedClusterOptions,
+  resolveClusterOptions,
+  toSystemTimes,
+} from '#runtime/cluster-state/options/options'
+import { listClusterControllers } from '#runtime/cluster-state/topology/controllers'
+import { createProcessInputFactories } from '#runtime/cluster-state/topology/processes'
 import {
   createHostServiceUnit,
   planCloudHost,
   planExternalHost,
   STATIC_POD_RESTART_POLICY,
-} from '#cluster-core/topology/topology'
-import { etcdMemberActor } from '#control-plane/etcd/context'
-import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
-import { buildControllerManagerInput } from '#control-plane/kube-controller-manager/process'
-import { reflectorActor } from '#protocol/cache'
-import { CLOUD_DISKS_ADDRESS } from '#protocol/cloud'
-import { type HostInput, type HostUnitInput, hostActor } from '#protocol/host'
-import { type ActorSpec, type Address, describeActor } from '#runtime/actor/contract'
-import { ActorSystem } from '#runtime/actor-system/actor-system'
+} from '#runtime/cluster-state/topology/topology'
 import type { ConvergenceTest } from './types.ts'
 
 export const CONTROLLER_MANAGER_ADDRESS = kubeControllerManagerActor.at('manager')

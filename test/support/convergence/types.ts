@@ -2,10 +2,10 @@
 
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { ControllerRegistration } from '#client/controller/registration'
-import type { Cluster } from '#cluster/cluster'
-import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
 
 export interface ConvergenceTest {
   readonly controller: ControllerRegistration

@@ -1,11 +1,11 @@
 /** A standalone etcd cluster without Kubernetes, small enough to run thousands of times. */
 
-import type { EtcdMemberContext, EtcdMemberInput } from '#control-plane/etcd/context'
-import { etcdMachine } from '#control-plane/etcd/member'
-import { type Address, getAddressHost } from '#runtime/actor/contract'
+import { type Address, getAddressHost } from '#actor-model/contract'
+import type { EtcdMemberContext, EtcdMemberInput } from '#machines/control-plane/etcd/context'
+import { etcdMachine } from '#machines/control-plane/etcd/member'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system/actor-system'
+import { createCompiledLogic, type MachineLogic } from '#runtime/actor-system/engines/logic'
 import { DEFAULT_LATENCIES } from '#runtime/actor-system/network'
-import { createCompiledLogic, type MachineLogic } from '#runtime/engines/logic'
 import { createEtcdMachineWithBug, type InjectableEtcdBug } from '#test/support/etcd/injectable-bugs'
 
 export interface EtcdClusterOptions {

@@ -3,7 +3,7 @@
  * and clock skew.
  */
 
-import { type Address, deriveRandom, getAddressHost } from '#runtime/actor/contract'
+import { type Address, deriveRandom, getAddressHost } from '#actor-model/contract'
 import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import {
   BUG_ACK_BEFORE_SYNC,

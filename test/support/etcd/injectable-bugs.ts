@@ -2,17 +2,17 @@
  * Historical etcd bugs and common raft mistakes, which can be injected to verify that the checks detect them.
  * Each replaces a few guards or actions of the etcd machine.
  */
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { isRaftLeader } from '#control-plane/etcd/context'
-import { etcdMachine } from '#control-plane/etcd/member'
-import type { MvccRevisionChanges } from '#control-plane/etcd/mvcc/store'
-import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
-import { addSyncedWatcher, removeWatcher } from '#control-plane/etcd/mvcc/watch'
-import { applyCommittedEntries, hasUnappliedEntries } from '#control-plane/etcd/proposals'
-import { canSkipReadIndex, requestReadIndex } from '#control-plane/etcd/roles/reads'
-import { effect, update, updateWithEffects, when } from '#control-plane/etcd/states/events'
-import { persistRaftState } from '#control-plane/etcd/storage'
-import { handleWatchProgressRequest, syncWatchers } from '#control-plane/etcd/watch-server'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { isRaftLeader } from '#machines/control-plane/etcd/context'
+import { etcdMachine } from '#machines/control-plane/etcd/member'
+import type { MvccRevisionChanges } from '#machines/control-plane/etcd/mvcc/store'
+import { isLiveKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
+import { addSyncedWatcher, removeWatcher } from '#machines/control-plane/etcd/mvcc/watch'
+import { applyCommittedEntries, hasUnappliedEntries } from '#machines/control-plane/etcd/proposals'
+import { canSkipReadIndex, requestReadIndex } from '#machines/control-plane/etcd/roles/reads'
+import { effect, update, updateWithEffects, when } from '#machines/control-plane/etcd/states/events'
+import { persistRaftState } from '#machines/control-plane/etcd/storage'
+import { handleWatchProgressRequest, syncWatchers } from '#machines/control-plane/etcd/watch-server'
 
 /**
  * A ReadIndex retry reuses its request ID. A late acknowledgement of the first attempt then confirms the retry and

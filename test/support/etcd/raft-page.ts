@@ -4,9 +4,9 @@
  */
 import { readFileSync } from 'node:fs'
 import type { EventObject } from 'xstate'
-import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
+import { type Address, getAddressHost } from '#actor-model/contract'
+import { toNumericMemberId } from '#machines/control-plane/etcd/membership/identity'
 import type { RaftMessage } from '#protocol/raft'
-import { type Address, getAddressHost } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
 import { createEtcdCluster, getEtcdMemberContext } from '#test/support/etcd/etcd-cluster'

@@ -1,6 +1,6 @@
 /** Runs a standalone etcd cluster through a schedule of requests and faults. */
 
-import { findRaftViolations } from '#control-plane/etcd/invariants'
+import { findRaftViolations } from '#machines/control-plane/etcd/invariants'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
 import {
   createEtcdCluster,

@@ -1,7 +1,7 @@
 /** Shrinks a failing etcd schedule. */
 
-import { runTaskSync, toTaskFunction } from '#testing/engine/task'
-import { shrinkList } from '../../../machines/simulator/testing/engine/faults/shrink.ts'
+import { shrinkList } from '#runtime/testing/engine/faults/shrink'
+import { runTaskSync, toTaskFunction } from '#runtime/testing/engine/task'
 import { type EtcdSchedule, runEtcdSchedule } from './run-schedule.ts'
 
 /** Removes operations for as long as the schedule still violates a guarantee. */

@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type ClusterServer, serveCluster } from '#cli/serve/serve-cluster'
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
 import { parseSimulationPace } from '#runtime/actor-system/drivers/pacing'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 
 export interface KubectlResult {
   readonly code: number

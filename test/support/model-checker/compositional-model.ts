@@ -4,7 +4,7 @@
  * may involve only external addresses, and responses to them are ignored.
  */
 import type { EventObject } from 'xstate'
-import type { Address } from '#runtime/actor/contract'
+import type { Address } from '#actor-model/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 
 /** A local step of one part of a model, such as a timeout or a crash, that does not depend on the other parts. */

@@ -3,7 +3,7 @@
  * each step is computed once and cached.
  */
 import type { EventObject } from 'xstate'
-import type { Address } from '#runtime/actor/contract'
+import type { Address } from '#actor-model/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ExplorationBudgetTable } from './budgets.ts'
 import {

@@ -1,5 +1,5 @@
 /** An exact hash set of fixed-width integer vectors (rows), compact enough to hold tens of millions. */
-import { mixHashes } from '#runtime/actor/contract'
+import { mixHashes } from '#actor-model/contract'
 
 const ROWS_PER_CHUNK = 2 ** 16
 

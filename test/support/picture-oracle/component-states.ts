@@ -1,11 +1,12 @@
 /** The Map and the lanes show each component as the running system had it at that instant. */
-import type { Cluster } from '#cluster/cluster'
-import { createActorLane } from '#inspection/pictures/component-lanes'
-import { selectTimeline } from '#inspection/pictures/timeline-diagram'
-import { getLeadership } from '#inspection/summaries/component-status'
-import { summarizeHosts } from '#inspection/summaries/hosts'
-import { type ClusterTrace, findAtStep } from '#inspection/trace/trace'
+
 import { COMPONENTS } from '#machines/components'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createActorLane } from '#runtime/inspection/pictures/component-lanes'
+import { selectTimeline } from '#runtime/inspection/pictures/timeline-diagram'
+import { getLeadership } from '#runtime/inspection/summaries/component-status'
+import { summarizeHosts } from '#runtime/inspection/summaries/hosts'
+import { type ClusterTrace, findAtStep } from '#runtime/inspection/trace/trace'
 import type { PictureRule } from './types.ts'
 
 /** The label that each process must have, or `running` for one without a role. */

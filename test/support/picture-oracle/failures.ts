@@ -1,6 +1,7 @@
 /** Finds the failures of a run in its stored objects and recorded actions, without the code that describes changes. */
-import type { ClusterTrace } from '#inspection/trace/trace'
+
 import type { EndpointSlice } from '#protocol/objects'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 
 interface Failure {
   readonly step: number

@@ -1,8 +1,8 @@
 /** Stories that together take every built-in main flow. Most are the runs from which models record their events. */
-import type { Cluster } from '#cluster/cluster'
-import { buildClaimSpec, buildObject, buildPod } from '#testing/graph/manifests'
-import type { SampleRun } from '#testing/graph/record'
-import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { buildClaimSpec, buildObject, buildPod } from '#runtime/testing/graph/manifests'
+import type { SampleRun } from '#runtime/testing/graph/record'
+import { BUILT_IN_SAMPLE_RUNS } from '#runtime/testing/graph/runs/index'
 
 const REUSED_RUNS =
   /^run(Rollouts|Pods|ApiRequests|DataPath|Jobs|PodResources|NodeFailure|Scheduling|ControlPlaneChanges|Autoscaling|Cloud|ClusterAutoscaler|Storage|NodeBootstrap|FakeNodes)Scenario$/

@@ -1,11 +1,11 @@
 /** Rule 1: every view names a pod's state as kubectl does at that instant. */
 import { printPod } from '#api/printers/pod-row'
-import { summarizeApplication } from '#inspection/application/application'
-import { listChanges } from '#inspection/changes/changes'
-import { explainObject } from '#inspection/explanations/explain'
-import { StateTracker } from '#inspection/lifecycle/history'
-import { listTracedVersions } from '#inspection/lifecycle/trace'
-import type { ClusterTrace, ObjectRevision } from '#inspection/trace/trace'
+import { summarizeApplication } from '#runtime/inspection/application/application'
+import { listChanges } from '#runtime/inspection/changes/changes'
+import { explainObject } from '#runtime/inspection/explanations/explain'
+import { StateTracker } from '#runtime/inspection/lifecycle/history'
+import { listTracedVersions } from '#runtime/inspection/lifecycle/trace'
+import type { ClusterTrace, ObjectRevision } from '#runtime/inspection/trace/trace'
 import { formatPlace, listPodRevisions, readPodViews } from './pod-views.ts'
 import type { PictureRule } from './types.ts'
 

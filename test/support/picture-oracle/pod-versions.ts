@@ -1,11 +1,11 @@
 /** Rule 2: the pods of one template look alike in all views, and unlike the other pods of their workload. */
 import { isDeepStrictEqual } from 'node:util'
-import { drawTimeline } from '#inspection/pictures/draw'
-import { selectSequence } from '#inspection/pictures/sequence'
-import { selectTimeline } from '#inspection/pictures/timeline-diagram'
-import type { ClusterTrace, ObjectRevision } from '#inspection/trace/trace'
 import type { ApiObject, ReplicaSet } from '#protocol/objects'
 import { formatVersion, getVersionColor } from '#runtime/diagrams/versions'
+import { drawTimeline } from '#runtime/inspection/pictures/draw'
+import { selectSequence } from '#runtime/inspection/pictures/sequence'
+import { selectTimeline } from '#runtime/inspection/pictures/timeline-diagram'
+import type { ClusterTrace, ObjectRevision } from '#runtime/inspection/trace/trace'
 import { formatPlace, listPodRevisions, readPodViews } from './pod-views.ts'
 import type { PictureRule } from './types.ts'
 

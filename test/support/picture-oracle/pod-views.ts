@@ -1,10 +1,10 @@
 /** Reads what the views show of each stored version of a pod. */
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { summarizeObject } from '#inspection/application/ownership'
-import { selectTimeline } from '#inspection/pictures/timeline-diagram'
-import { summarizeHosts } from '#inspection/summaries/hosts'
-import { type ClusterTrace, findAtStep, type ObjectRevision } from '#inspection/trace/trace'
 import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
+import { summarizeObject } from '#runtime/inspection/application/ownership'
+import { selectTimeline } from '#runtime/inspection/pictures/timeline-diagram'
+import { summarizeHosts } from '#runtime/inspection/summaries/hosts'
+import { type ClusterTrace, findAtStep, type ObjectRevision } from '#runtime/inspection/trace/trace'
 
 interface PodView {
   readonly view: string

@@ -1,5 +1,5 @@
-import type { Cluster } from '#cluster/cluster'
-import { recordTrace } from '#inspection/recording/recorder'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { checkComponentStates } from './component-states.ts'
 import { checkMainFlows } from './main-flows.ts'
 import { checkPodStates } from './pod-states.ts'

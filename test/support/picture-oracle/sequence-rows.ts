@@ -2,11 +2,12 @@
  * With its folds opened, each row of a sequence has the sender, the receiver and the place that the trace gives
  * it, and no failure is missing. Rows are matched by their steps, without the code that selects or words them.
  */
-import { listChanges } from '#inspection/changes/changes'
-import type { Change } from '#inspection/changes/types'
-import { selectSequence } from '#inspection/pictures/sequence'
-import type { ClusterTrace, ObjectRevision, TracedAction, TracedActivity } from '#inspection/trace/trace'
+
 import { isBanner, type SequenceDiagram, type SequenceMessage } from '#runtime/diagrams/sequence'
+import { listChanges } from '#runtime/inspection/changes/changes'
+import type { Change } from '#runtime/inspection/changes/types'
+import { selectSequence } from '#runtime/inspection/pictures/sequence'
+import type { ClusterTrace, ObjectRevision, TracedAction, TracedActivity } from '#runtime/inspection/trace/trace'
 import { listFailures } from './failures.ts'
 import type { PictureRule } from './types.ts'
 

@@ -1,6 +1,6 @@
 /** The picture oracle compares every view with the run that it shows, so it needs no expected pictures. */
-import type { Cluster } from '#cluster/cluster'
-import type { RecordedTrace } from '#inspection/trace/trace'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { RecordedTrace } from '#runtime/inspection/trace/trace'
 
 /** Something that a user does with a booted cluster. */
 export type Story = (cluster: Cluster) => void

@@ -3,17 +3,18 @@
  *
  * The facts come from etcd's history, unredacted, and are compared here without the code of the views.
  */
-import type { Cluster } from '#cluster/cluster'
-import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
-import { listChanges } from '#inspection/changes/changes'
-import { explainChange } from '#inspection/explanations/explain'
-import { getChangeFlow } from '#inspection/pictures/flows'
-import { selectSequence } from '#inspection/pictures/sequence'
-import type { ClusterTrace } from '#inspection/trace/trace'
+
+import { isLiveKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
 import type { ApiRequest } from '#protocol/api'
 import { ADMIN_USER } from '#protocol/kubectl'
 import type { ApiObject, EndpointSlice } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
+import { listChanges } from '#runtime/inspection/changes/changes'
+import { explainChange } from '#runtime/inspection/explanations/explain'
+import { getChangeFlow } from '#runtime/inspection/pictures/flows'
+import { selectSequence } from '#runtime/inspection/pictures/sequence'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 import { listRowSteps, openFolds } from './sequence-rows.ts'
 import type { PictureRule } from './types.ts'
 

@@ -2,7 +2,7 @@
  * The rule for all quoted output: a time may differ by one second, and the suffix of a pod's name freely. Any change to
  * a duration in the simulator moves these two. Every other difference makes a quotation stale.
  */
-import { toMilliseconds } from '#runtime/base/options/duration'
+import { toMilliseconds } from '#actor-model/options/duration'
 
 /** How much of the output a quotation has: all lines, the first lines, or any lines in their order. */
 export type Extent = 'whole' | 'start' | 'excerpt'

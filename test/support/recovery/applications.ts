@@ -1,10 +1,10 @@
 /** Correct applications, which must recover from any generated faults and then pass the checks at rest. */
 import assert from 'node:assert/strict'
-import type { Cluster } from '#cluster/cluster'
-import type { ClusterOptions } from '#cluster-core/options/options'
-import { deriveRandom } from '#runtime/actor/contract'
-import type { ScenarioContext } from '#testing/scenario/context'
-import { type Scenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { deriveRandom } from '#actor-model/contract'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
+import { type Scenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
 import { runToRest } from './at-rest.ts'
 import {
   AGENT,

@@ -1,11 +1,12 @@
 /** What must hold in any cluster that runs correct applications, once its faults have ended and it has come to rest. */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { isControlledBy } from '#client/controller/owner-references'
 import { isPodActive } from '#client/controller/pod-utils'
-import type { Cluster } from '#cluster/cluster'
-import { readContext } from '#cluster-core/queries/actor-context'
-import { isReady } from '#cluster-core/queries/views'
 import { type ApiObject, isTerminating, objectKey, type Pod, type Service } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { readContext } from '#runtime/cluster-state/queries/actor-context'
+import { isReady } from '#runtime/cluster-state/queries/views'
 import { forcePodSyncs } from './force-pod-syncs.ts'
 import { forceResyncs } from './force-resyncs.ts'
 

@@ -1,5 +1,5 @@
 /** Makes the kubelets do the periodic work that the simulation skips. */
-import type { Cluster } from '#cluster/cluster'
+import type { Cluster } from '#runtime/cluster/cluster'
 
 /**
  * Makes every kubelet list its runtime again, and sync each active pod from that list. At rest this must change

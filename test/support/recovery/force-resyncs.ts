@@ -1,11 +1,12 @@
 /** Forces the work that upstream repeats periodically, and that the simulator skips because it would change nothing. */
+
+import type { Address } from '#actor-model/contract'
 import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from '#client/controller/definition'
-import { cloudControllers } from '#cloud/cloud-controller-manager/index'
-import type { Cluster } from '#cluster/cluster'
-import { readContext } from '#cluster-core/queries/actor-context'
-import { listClusterControllers } from '#cluster-core/topology/controllers'
+import { cloudControllers } from '#machines/cloud/cloud-controller-manager/index'
 import { kubeletActor } from '#protocol/kubelet'
-import type { Address } from '#runtime/actor/contract'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { readContext } from '#runtime/cluster-state/queries/actor-context'
+import { listClusterControllers } from '#runtime/cluster-state/topology/controllers'
 
 /**
  * Makes every component but the kubelet sync all of its objects, without restarting it. No time passes, so run the

@@ -1,6 +1,7 @@
 /** The parts of small, correct applications, which together use most of a node: volumes, probes, hooks and policies. */
-import type { ClusterOptions } from '#cluster-core/options/options'
+
 import type { ApiObject } from '#protocol/objects'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 
 export const IMAGES = [
   { image: 'shop/task', exitAfter: '3s' },

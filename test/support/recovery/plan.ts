@@ -1,11 +1,11 @@
 /** Chooses the application, the cluster and the kinds of fault that a seed tests. */
 import { fileURLToPath } from 'node:url'
-import { createScenarioSetup, ScenarioRunner } from '#cli/runs/run-scenario'
-import type { LoadedScenario } from '#cli/test-files/load'
-import type { ResolvedClusterOptions } from '#cluster-core/options/options'
+import { deriveRandom } from '#actor-model/contract'
+import { createScenarioSetup, ScenarioRunner } from '#cli/testing/runs/run-scenario'
+import type { LoadedScenario } from '#cli/testing/test-files/load'
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
-import { deriveRandom } from '#runtime/actor/contract'
-import type { Scenario } from '#testing/scenario/scenario'
+import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
+import type { Scenario } from '#runtime/testing/scenario/scenario'
 import * as applications from './applications.ts'
 
 export const APPLICATIONS: readonly Scenario[] = Object.values(applications).sort((a, b) =>

@@ -2,10 +2,10 @@
  * Interrupts a node at each moment of an activity. After each fault, the application must recover, roll out a change
  * and be deleted without a trace, and the cluster must pass the checks at rest after each of those stages.
  */
-import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
-import type { Fault } from '#faults/kinds'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { createCluster } from '#runtime/cluster/create'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
+import type { Fault } from '#runtime/faults/kinds'
 import { IS_SOAK } from '../soak.ts'
 import { runToRest } from './at-rest.ts'
 import {

@@ -18,15 +18,22 @@
  * - Obsolete responses and vote requests for past terms are dropped in flight.
  */
 import type { AnyStateMachine, EventObject } from 'xstate'
-import { type EtcdMemberContext, isRaftLeader } from '#control-plane/etcd/context'
-import { checkLeaderAppendOnly as findAppendOnlyViolations, findRaftViolations } from '#control-plane/etcd/invariants'
-import { etcdMachine } from '#control-plane/etcd/member'
-import { ELECTION_TIMEOUT_TICKS, getElectionDeadline, isWithinLeaderLease } from '#control-plane/etcd/raft/election'
-import { type Address, getAddressHost } from '#runtime/actor/contract'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { type Address, getAddressHost } from '#actor-model/contract'
+import { type EtcdMemberContext, isRaftLeader } from '#machines/control-plane/etcd/context'
+import {
+  checkLeaderAppendOnly as findAppendOnlyViolations,
+  findRaftViolations,
+} from '#machines/control-plane/etcd/invariants'
+import { etcdMachine } from '#machines/control-plane/etcd/member'
+import {
+  ELECTION_TIMEOUT_TICKS,
+  getElectionDeadline,
+  isWithinLeaderLease,
+} from '#machines/control-plane/etcd/raft/election'
 import { ActorSystem, type EventQueueItem } from '#runtime/actor-system/actor-system'
-import { SortedMap } from '#runtime/base/sorted-map'
-import { createCompiledLogic, type MachineLogic } from '#runtime/engines/logic'
-import { isStaleQueueItem } from '#runtime/simulation/choices'
+import { createCompiledLogic, type MachineLogic } from '#runtime/actor-system/engines/logic'
+import { isStaleQueueItem } from '#runtime/actor-system/simulation/choices'
 import {
   createEtcdMemberInput,
   type EtcdClusterOptions,

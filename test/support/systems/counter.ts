@@ -9,7 +9,7 @@ import {
   respond,
   syncDisk,
   writeDisk,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
 
 interface Increment {
   readonly type: 'increment'

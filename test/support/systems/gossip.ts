@@ -1,8 +1,8 @@
 /** A gossip protocol among three identical actors, as one actor system and as a compositional model. */
 import { setup } from 'xstate'
-import { createActionHelpers, getAddressHost, send } from '#runtime/actor/contract'
+import { createActionHelpers, getAddressHost, send } from '#actor-model/contract'
 import { ActorSystem } from '#runtime/actor-system/actor-system'
-import { createCompiledLogic } from '#runtime/engines/logic'
+import { createCompiledLogic } from '#runtime/actor-system/engines/logic'
 import type { CompositionalModel, ModelAction } from '#test/support/model-checker/compositional-model'
 
 /** Each actor sends the rumour to its peers when it first receives it or when its timer fires. */

@@ -1,6 +1,6 @@
 /** Two contenders for one lease. The keeper grants it to the first requester, who holds it until releasing it. */
 import { setup } from 'xstate'
-import { call, createActionHelpers, respond, send } from '#runtime/actor/contract'
+import { call, createActionHelpers, respond, send } from '#actor-model/contract'
 
 interface AcquireRequest {
   readonly type: 'lease.acquire'

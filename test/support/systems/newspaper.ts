@@ -9,7 +9,7 @@ import {
   pushToStream,
   type StreamClosedEvent,
   type StreamEndedEvent,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
 
 interface Subscribed {
   readonly type: 'subscribed'

@@ -3,11 +3,11 @@
  * interpreter, without an actor system.
  */
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { etcdMachine } from '#control-plane/etcd/member'
-import { currentEventDeliveryMetadata, deriveRandom, type Effect } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
-import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/engines/interpreter'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { currentEventDeliveryMetadata, deriveRandom, type Effect } from '#actor-model/contract'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { etcdMachine } from '#machines/control-plane/etcd/member'
+import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/actor-system/engines/interpreter'
 import type { EtcdModelBounds } from './bounded-etcd.ts'
 
 export interface ReferenceEtcdMember {

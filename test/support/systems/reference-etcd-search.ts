@@ -1,6 +1,6 @@
 /**
  * A naive reference search over the model in bounded-etcd.ts. It recomputes every step and compares states as JSON,
- * without using runtime/simulation/explore or symmetry reduction.
+ * without using runtime/actor-system/simulation/explore or symmetry reduction.
  */
 import type { EventObject } from 'xstate'
 import type { EtcdModelBounds } from './bounded-etcd.ts'

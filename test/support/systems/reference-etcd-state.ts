@@ -1,7 +1,7 @@
 /** Serializes the states of the reference etcd model and canonicalizes them under permutations of member names. */
 import type { EventObject } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { RaftMessage } from '#protocol/raft'
-import { SortedMap } from '#runtime/base/sorted-map'
 import type { EtcdModelBounds } from './bounded-etcd.ts'
 import {
   getMemberContext,

@@ -1,6 +1,6 @@
 /** A client that calls a server, retries after a timeout and gives up after its last attempt. */
 import { setup } from 'xstate'
-import { type CallLostEvent, call, createActionHelpers, respond } from '#runtime/actor/contract'
+import { type CallLostEvent, call, createActionHelpers, respond } from '#actor-model/contract'
 
 interface RequestEvent {
   readonly type: 'request'

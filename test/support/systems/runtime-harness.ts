@@ -10,11 +10,11 @@ import {
   type Effect,
   getAddressHost,
   initialContext,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
 import { ActorSystem, type ActorSystemOptions, type EventQueueItem } from '#runtime/actor-system/actor-system'
+import { createCompiledLogic, createInterpretedLogic } from '#runtime/actor-system/engines/logic'
 import { roundToMicroseconds } from '#runtime/actor-system/network'
 import { EVENT_QUEUE_ITEM_DEFAULTS } from '#runtime/actor-system/stepper'
-import { createCompiledLogic, createInterpretedLogic } from '#runtime/engines/logic'
 
 export interface ReceivedEvent {
   readonly type: string

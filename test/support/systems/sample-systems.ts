@@ -1,8 +1,8 @@
 /** Small actor systems for runtime tests, with one process per host. */
 import type { AnyStateMachine } from 'xstate'
-import type { Address } from '#runtime/actor/contract'
+import type { Address } from '#actor-model/contract'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system/actor-system'
-import { createCompiledLogic, createInterpretedLogic } from '#runtime/engines/logic'
+import { createCompiledLogic, createInterpretedLogic } from '#runtime/actor-system/engines/logic'
 import { counterMachine, incrementerMachine } from './counter.ts'
 import { leaseContenderMachine, leaseKeeperMachine } from './lease.ts'
 import { publisherMachine, readerMachine } from './newspaper.ts'

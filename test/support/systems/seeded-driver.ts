@@ -1,6 +1,6 @@
 /** A driver that runs events in time order and uses a seed to break ties between connections. */
 
-import { deriveRandom } from '../../../runtime/actor/contract.ts'
+import { deriveRandom } from '#actor-model/contract'
 import type { EventQueueItem } from '../../../runtime/actor-system/queue-item.ts'
 import type { SimulationDriver } from '../../../runtime/actor-system/replay/record.ts'
 import type { ActorSystemState } from '../../../runtime/actor-system/state.ts'

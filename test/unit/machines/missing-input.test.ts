@@ -1,8 +1,8 @@
 import { getShortestPaths } from '@xstate/graph'
 import { expect, it } from 'vitest'
 import { type AnyStateMachine, createActor, SimulatedClock } from 'xstate'
-import * as exported from '#machines/machines'
-import { isMachine } from '#runtime/engines/xstate/actor-kind'
+import { isMachine } from '#runtime/actor-system/engines/xstate/actor-kind'
+import * as exported from '#runtime/public-api/machines'
 
 const MISSING_INPUT = /input .* is missing.*createMachineModel.*cluster\.actor/
 const machines = Object.values<unknown>(exported).filter(isMachine)

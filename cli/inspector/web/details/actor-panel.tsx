@@ -1,14 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
+import { formatVirtualTime } from '#actor-model/options/duration'
 import { listFieldChanges } from '#base/collections/field-changes'
-import { shortenGeneratedNames } from '#inspection/pictures/rows/names'
-import { formatTimerName, shortenAddress, toProgramMachineId } from '#inspection/recording/labels'
-import { findServedRequest, listActiveStates, listVisitedStates } from '#inspection/summaries/component-state'
-import { formatStatus, getComponentStatus, hasFinished } from '#inspection/summaries/component-status'
-import { findPodContainer } from '#inspection/summaries/containers'
-import { getActorState } from '#inspection/trace/actor-state'
-import { findLastAtMost } from '#inspection/trace/trace'
-import { formatVirtualTime } from '#runtime/base/options/duration'
 import {
   formatTransitionLabel,
   isWithinState,
@@ -16,6 +9,13 @@ import {
   type Statechart,
 } from '#runtime/diagrams/statechart/model'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
+import { shortenGeneratedNames } from '#runtime/inspection/pictures/rows/names'
+import { formatTimerName, shortenAddress, toProgramMachineId } from '#runtime/inspection/recording/labels'
+import { findServedRequest, listActiveStates, listVisitedStates } from '#runtime/inspection/summaries/component-state'
+import { formatStatus, getComponentStatus, hasFinished } from '#runtime/inspection/summaries/component-status'
+import { findPodContainer } from '#runtime/inspection/summaries/containers'
+import { getActorState } from '#runtime/inspection/trace/actor-state'
+import { findLastAtMost } from '#runtime/inspection/trace/trace'
 import { FieldDiff } from '../field-diff.tsx'
 import { usePaging } from '../paged.tsx'
 import { type PanelProps, showActor } from '../state.ts'

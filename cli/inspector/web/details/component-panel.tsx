@@ -1,17 +1,7 @@
 /** The picture of a component, as `orrery draw` gives it, with the states of its actors at the time cursor. */
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/pictures/component-boxes'
-import { shortenAddress } from '#inspection/recording/labels'
-import {
-  findServedRequest,
-  getPartState,
-  getProcessState,
-  listActiveStates,
-  listVisitedStates,
-  type ProcessState,
-} from '#inspection/summaries/component-state'
+import { formatVirtualTime } from '#actor-model/options/duration'
 import type { Component, ComponentPart } from '#machines/components'
-import { formatVirtualTime } from '#runtime/base/options/duration'
 import {
   type ComponentBox,
   type ComponentPicture,
@@ -23,6 +13,21 @@ import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
 import { shorten } from '#runtime/diagrams/statechart/view'
+import {
+  CONTROL_LOOP,
+  CONTROL_LOOP_BOX,
+  createPartBox,
+  toRegionBox,
+} from '#runtime/inspection/pictures/component-boxes'
+import { shortenAddress } from '#runtime/inspection/recording/labels'
+import {
+  findServedRequest,
+  getPartState,
+  getProcessState,
+  listActiveStates,
+  listVisitedStates,
+  type ProcessState,
+} from '#runtime/inspection/summaries/component-state'
 import { observeSize } from '../frame.tsx'
 import { formatSelection, type PanelProps, parseSelection, showActor, showMachine } from '../state.ts'
 import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'

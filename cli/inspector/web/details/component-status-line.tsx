@@ -1,7 +1,7 @@
-import { getProcessState } from '#inspection/summaries/component-state'
-import { formatStatus, getComponentStatus } from '#inspection/summaries/component-status'
-import type { ComponentWork } from '#inspection/summaries/component-work'
 import { findComponentOfActor } from '#machines/components'
+import { getProcessState } from '#runtime/inspection/summaries/component-state'
+import { formatStatus, getComponentStatus } from '#runtime/inspection/summaries/component-status'
+import type { ComponentWork } from '#runtime/inspection/summaries/component-work'
 import { type PanelProps, showActor } from '../state.ts'
 import { HEALTH_CLASSES } from './actor-panel.tsx'
 

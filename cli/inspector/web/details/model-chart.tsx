@@ -1,10 +1,10 @@
 /** A model's statechart at the time cursor, with the events that can be taken next. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { TracedModelStep } from '#inspection/trace/trace'
-import { formatRoundedDuration } from '#runtime/base/options/duration'
+import { formatRoundedDuration } from '#actor-model/options/duration'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { Point } from '#runtime/diagrams/svg'
-import type { EnabledModelEvent } from '../../../runs/types.ts'
+import type { TracedModelStep } from '#runtime/inspection/trace/trace'
+import type { EnabledModelEvent } from '../../../testing/runs/types.ts'
 import { findModelStepIndex, goBack, hasActors, type ModelProps, type ModelRunner } from '../model-state.ts'
 import { MarkIcon } from '../steps/model-paths.tsx'
 import { StatechartView } from './statechart-view.tsx'

@@ -1,4 +1,4 @@
-import { groupBy, groupToMap } from '#runtime/base/collections'
+import { groupBy, groupToMap } from '#actor-model/base/collections'
 import { findStateExits, isUnguarded } from '#runtime/diagrams/statechart/exits'
 import { formatTransitionLabel, type Statechart, type StatechartTransition } from '#runtime/diagrams/statechart/model'
 import { type StatechartView, shorten } from '#runtime/diagrams/statechart/view'

@@ -1,18 +1,18 @@
 import { useMemo, useState } from 'preact/hooks'
 import { stringify } from 'yaml'
+import { formatVirtualTime } from '#actor-model/options/duration'
 import { listFieldChanges } from '#base/collections/field-changes'
 import {
   buildOwnershipTree,
   type ObjectSummary,
   type OwnershipNode,
   summarizeObject,
-} from '#inspection/application/ownership'
-import { formatObjectKey, listChanges } from '#inspection/changes/changes'
-import { shortenGeneratedNames } from '#inspection/pictures/rows/names'
-import { findDefaultSelection } from '#inspection/summaries/summary'
-import { parseRevision } from '#inspection/trace/objects'
-import { findLastAtMost, type ObjectRevision } from '#inspection/trace/trace'
-import { formatVirtualTime } from '#runtime/base/options/duration'
+} from '#runtime/inspection/application/ownership'
+import { formatObjectKey, listChanges } from '#runtime/inspection/changes/changes'
+import { shortenGeneratedNames } from '#runtime/inspection/pictures/rows/names'
+import { findDefaultSelection } from '#runtime/inspection/summaries/summary'
+import { parseRevision } from '#runtime/inspection/trace/objects'
+import { findLastAtMost, type ObjectRevision } from '#runtime/inspection/trace/trace'
 import { FieldDiff } from '../field-diff.tsx'
 import { useScrollToCurrent } from '../frame.tsx'
 import { usePaging } from '../paged.tsx'

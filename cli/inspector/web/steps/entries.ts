@@ -1,8 +1,8 @@
 /** What Steps lists: the chapters of a story, the events of a model, or else the calls, commands and faults of a run. */
-import { listSummaryMarkers } from '#inspection/pictures/timeline-diagram'
-import { collectCommandFailures, formatFailedCommand } from '#inspection/trace/command-failures'
-import type { ClusterTrace, TimelineMarker } from '#inspection/trace/trace'
-import type { ScriptStep } from '../../../runs/types.ts'
+import { listSummaryMarkers } from '#runtime/inspection/pictures/timeline-diagram'
+import { collectCommandFailures, formatFailedCommand } from '#runtime/inspection/trace/command-failures'
+import type { ClusterTrace, TimelineMarker } from '#runtime/inspection/trace/trace'
+import type { ScriptStep } from '../../../testing/runs/types.ts'
 import type { InspectorPageConfig } from '../../protocol.ts'
 
 const LISTED_MARKERS = new Set<TimelineMarker['kind']>(['command', 'actor', 'fault', 'note'])

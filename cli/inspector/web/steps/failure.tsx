@@ -1,4 +1,4 @@
-import type { TestLine } from '../../../runs/types.ts'
+import type { TestLine } from '../../../testing/runs/types.ts'
 import type { FrameProps } from '../frame.tsx'
 import { getModelContext } from '../model-state.ts'
 import { Words } from '../words.tsx'

@@ -1,7 +1,7 @@
 /** The paths of a model with their verdicts, and the controls of the current path. */
 import { useState } from 'preact/hooks'
+import type { VerdictStatus } from '#runtime/actor-system/simulation/verdict'
 import { renderStateMark, type StateMark } from '#runtime/diagrams/statechart/marks'
-import type { VerdictStatus } from '#runtime/simulation/verdict'
 import { useScrollToCurrent } from '../frame.tsx'
 import { hasActors, type ModelProps, type ModelRunner } from '../model-state.ts'
 import { usePaging } from '../paged.tsx'

@@ -1,5 +1,5 @@
 /** The time axis above the lanes: the numbers of Steps, and times where there is room between them. */
-import { formatRoundedDuration } from '#runtime/base/options/duration'
+import { formatRoundedDuration } from '#actor-model/options/duration'
 import { measureText } from '#runtime/diagrams/text'
 import { chooseTicks } from '#runtime/diagrams/timeline/render-svg'
 import type { TimeScale } from '#runtime/diagrams/timeline/scale'

@@ -1,8 +1,8 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { listChanges } from '#inspection/changes/changes'
-import { listSummaryMarkers } from '#inspection/pictures/timeline-diagram'
-import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace/trace'
-import { formatVirtualTime } from '#runtime/base/options/duration'
+import { formatVirtualTime } from '#actor-model/options/duration'
+import { listChanges } from '#runtime/inspection/changes/changes'
+import { listSummaryMarkers } from '#runtime/inspection/pictures/timeline-diagram'
+import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#runtime/inspection/trace/trace'
 import { type FrameProps, type LiveCluster, useShortcuts } from '../frame.tsx'
 import { isByMessage, type PanelProps } from '../state.ts'
 

@@ -1,12 +1,13 @@
 /** Chooses the rows of the Timeline pane. */
-import { createActorLane, listComponentLanes } from '#inspection/pictures/component-lanes'
-import { listNodeLanes } from '#inspection/pictures/object-lanes'
-import { shortenTimelineNames } from '#inspection/pictures/rows/names'
-import { createModelLane, PLOT_TITLES, selectTimeline } from '#inspection/pictures/timeline-diagram'
-import { listWorkloadLanes } from '#inspection/pictures/workload-lanes'
-import { listProcesses } from '#inspection/summaries/processes'
-import type { ClusterTrace } from '#inspection/trace/trace'
+
 import type { TimelineLane } from '#runtime/diagrams/timeline/types'
+import { createActorLane, listComponentLanes } from '#runtime/inspection/pictures/component-lanes'
+import { listNodeLanes } from '#runtime/inspection/pictures/object-lanes'
+import { shortenTimelineNames } from '#runtime/inspection/pictures/rows/names'
+import { createModelLane, PLOT_TITLES, selectTimeline } from '#runtime/inspection/pictures/timeline-diagram'
+import { listWorkloadLanes } from '#runtime/inspection/pictures/workload-lanes'
+import { listProcesses } from '#runtime/inspection/summaries/processes'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 
 export interface LaneRow extends TimelineLane {
   /** Set for a workload: the lanes that it unfolds into. */

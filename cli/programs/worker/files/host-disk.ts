@@ -1,6 +1,6 @@
 /** The only access to the host's disk, which is to read. Its errors name its paths, so none may reach the program. */
 import { constants } from 'node:fs'
-import { tryCall } from '#runtime/base/try-call'
+import { tryCall } from '#actor-model/base/try-call'
 import { getBinding } from '../internals.ts'
 
 interface HostCalls {

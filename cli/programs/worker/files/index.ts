@@ -1,7 +1,7 @@
 /** Replaces the bindings under `node:fs`, so that Node's own code for it runs on the container's files. */
 import fs from 'node:fs'
 import { parseEnv } from 'node:util'
-import { mapValues } from '#runtime/base/collections'
+import { mapValues } from '#actor-model/base/collections'
 import { evaluateBuiltinAgain, getBinding, replace, replaceIfPresent } from '../internals.ts'
 import { assume, throwUnsupported } from '../kernel.ts'
 import { checkCopyPaths, copyDirectory, overwriteFile } from './copy.ts'

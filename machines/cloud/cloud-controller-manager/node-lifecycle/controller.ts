@@ -1,5 +1,7 @@
 /** The cloud node lifecycle controller (`MonitorNodes` in k8s.io/cloud-provider/controllers/nodelifecycle). */
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { call, closeChannel, createActionHelpers, initialContext, periodic } from '#actor-model/contract'
 import { isStatusConditionTrue } from '#api/meta/conditions'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '#client/cloud-requests'
 import { recordEvent } from '#client/controller/sync'
@@ -13,8 +15,6 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
 import type { core, Node } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, initialContext, periodic } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 interface Context extends ControllerInput {
   readonly nodes: SortedMap<Node>

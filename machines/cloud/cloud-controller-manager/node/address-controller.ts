@@ -1,6 +1,8 @@
 /** The periodic loop of the cloud node controller (`UpdateNodeStatus` in k8s.io/cloud-provider/controllers/node). */
 
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { call, closeChannel, createActionHelpers, initialContext, periodic } from '#actor-model/contract'
 import { type CloudCallOutcome, callCloud } from '#client/cloud-requests'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
@@ -8,8 +10,6 @@ import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
 import type { CloudResponse, InstanceMetadata } from '#protocol/cloud'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import type { Node } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, initialContext, periodic } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { buildAddressPatch, isUninitialized } from './initialization.ts'
 
 interface Context extends ControllerInput {

@@ -1,5 +1,6 @@
 /** Initializes one Node from its cloud instance (`syncNode` in k8s.io/cloud-provider/controllers/node). */
 import { setup } from 'xstate'
+import { call, closeChannel, createActionHelpers, initialContext } from '#actor-model/contract'
 import { type CloudCallOutcome, callCloud } from '#client/cloud-requests'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import {
@@ -14,7 +15,6 @@ import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { InstanceMetadata } from '#protocol/cloud'
 import type { Node } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import {
   buildAddressPatch,
   buildInitializedNode,

@@ -1,12 +1,6 @@
 /** The route controller (k8s.io/cloud-provider/controllers/route). */
 import { setup } from 'xstate'
-import { formatDuration } from '#base/time/duration'
-import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '#client/cloud-requests'
-import { buildPatchRequest, REQUEST_TIMEOUT_MS } from '#client/requests'
-import type { ApiResponse } from '#protocol/api'
-import type { ControllerInput, InformerCacheChanged, RecordEventMessage } from '#protocol/cache'
-import type { CloudRoute } from '#protocol/cloud'
-import type { Node } from '#protocol/objects'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   call,
   closeChannel,
@@ -16,8 +10,14 @@ import {
   initialContext,
   periodic,
   send,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { formatDuration } from '#base/time/duration'
+import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '#client/cloud-requests'
+import { buildPatchRequest, REQUEST_TIMEOUT_MS } from '#client/requests'
+import type { ApiResponse } from '#protocol/api'
+import type { ControllerInput, InformerCacheChanged, RecordEventMessage } from '#protocol/cache'
+import type { CloudRoute } from '#protocol/cloud'
+import type { Node } from '#protocol/objects'
 import { buildNetworkCondition, isNetworkConditionStale, planRoutes, type RoutePlan } from './plan.ts'
 
 interface Context extends ControllerInput, RoutePlan {

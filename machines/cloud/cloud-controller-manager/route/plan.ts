@@ -1,12 +1,12 @@
 /** Compares the routes of the cloud with the pod CIDRs of the Nodes. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { findStatusCondition } from '#api/meta/conditions'
 import { cidrContains, parseCidr } from '#base/net/ipv4'
 import { formatRfc3339 } from '#base/time/time'
 import type { CloudRoute } from '#protocol/cloud'
 import type { core, Node } from '#protocol/objects'
 import { POD_CIDRS } from '#protocol/pod-network'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 const CLUSTER_CIDRS = POD_CIDRS.flatMap((cidr) => parseCidr(cidr) ?? [])
 

@@ -3,6 +3,8 @@
  * worker updates the hosts of all load balancers when Nodes change.
  */
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { createActionHelpers, getMonotonicTime, initialContext, periodic, send, setTimer } from '#actor-model/contract'
 import { type Features, getFeatures } from '#api/versions/features'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '#client/cloud-requests'
 import { WORK_QUEUE_CAUSES } from '#client/controller/causes'
@@ -20,15 +22,6 @@ import {
 import type { CacheDelta, ControllerInput, InformerCacheChanged, InformerCaches, SyncFinished } from '#protocol/cache'
 import { IMPLEMENTED_ELSEWHERE } from '#protocol/cloud'
 import type { Node, Service } from '#protocol/objects'
-import {
-  createActionHelpers,
-  getMonotonicTime,
-  initialContext,
-  periodic,
-  send,
-  setTimer,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { type HostsListed, type HostsRequested, recordNoAvailableNodes } from './messages.ts'
 import { areSameHosts, isLoadBalancerHost, needsCleanup, needsHostSync, needsServiceSync } from './predicates.ts'
 

@@ -1,13 +1,5 @@
 /** Syncs the load balancer of one Service (`syncService` in k8s.io/cloud-provider/controllers/service). */
 import { setup } from 'xstate'
-import { semanticEqual } from '#base/collections/equality'
-import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '#client/cloud-requests'
-import { finishSync, recordEvent } from '#client/controller/sync'
-import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
-import type { ApiResponse } from '#protocol/api'
-import type { ObjectReconcilerInput, SyncFinished, SyncRequested } from '#protocol/cache'
-import { IMPLEMENTED_ELSEWHERE } from '#protocol/cloud'
-import type { core, Service } from '#protocol/objects'
 import {
   call,
   closeChannel,
@@ -16,7 +8,15 @@ import {
   initialContext,
   type Recipient,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { semanticEqual } from '#base/collections/equality'
+import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '#client/cloud-requests'
+import { finishSync, recordEvent } from '#client/controller/sync'
+import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
+import type { ApiResponse } from '#protocol/api'
+import type { ObjectReconcilerInput, SyncFinished, SyncRequested } from '#protocol/cache'
+import { IMPLEMENTED_ELSEWHERE } from '#protocol/cloud'
+import type { core, Service } from '#protocol/objects'
 import { type HostsListed, type HostsRequested, recordNoAvailableNodes } from './messages.ts'
 import { CLEANUP_FINALIZER, hasCleanupFinalizer, needsCleanup, wantsLoadBalancer } from './predicates.ts'
 

@@ -1,8 +1,8 @@
 /** The messages with which the cloud API and the cluster's commands change a node pool. */
 
+import { type Address, type CallId, defineActor } from '#actor-model/contract'
 import { CLOUD_HOST, type CloudErrorResponse, type CloudInstance, type CloudResponse } from '#protocol/cloud'
 import type { PoolInstance } from '#protocol/node-pool'
-import { type Address, type CallId, defineActor } from '#runtime/actor/contract'
 
 export interface NodePoolSettings {
   readonly name: string

@@ -1,9 +1,6 @@
 /** A node pool, which AWS calls an Auto Scaling group, GCP a managed instance group and Azure a scale set. */
 
 import { setup } from 'xstate'
-import { CLOUD_HOST, type CloudErrorResponse, type CloudInstance, type CloudResponse } from '#protocol/cloud'
-import { CLUSTER_AUTOSCALER_ADDRESS } from '#protocol/cluster-autoscaler'
-import type { NodePoolStatus } from '#protocol/node-pool'
 import {
   addHosts,
   atOnce,
@@ -17,7 +14,10 @@ import {
   sendRetained,
   setHostPower,
   writeDiskDurably,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { CLOUD_HOST, type CloudErrorResponse, type CloudInstance, type CloudResponse } from '#protocol/cloud'
+import { CLUSTER_AUTOSCALER_ADDRESS } from '#protocol/cluster-autoscaler'
+import type { NodePoolStatus } from '#protocol/node-pool'
 import { CLOUD_CONTROL_ADDRESS, getInstanceAddress } from '../messages.ts'
 import { findDeletionError, findIncreaseError, type PoolSize, replacesLostInstance } from './limits.ts'
 import {

@@ -1,12 +1,6 @@
 /** Lease renewal and expiry, which only the leader performs (etcdserver's lease functions). */
 
-import type {
-  EtcdCallResponse,
-  EtcdErrorResponse,
-  EtcdResponse,
-  LeaseKeepAliveRequest,
-  LeaseTimeToLiveRequest,
-} from '#protocol/etcd'
+import { toSortableKey } from '#actor-model/base/sorted-map'
 import {
   call,
   type Effect,
@@ -14,8 +8,14 @@ import {
   getMonotonicTime,
   type RequestDelivery,
   respond,
-} from '#runtime/actor/contract'
-import { toSortableKey } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import type {
+  EtcdCallResponse,
+  EtcdErrorResponse,
+  EtcdResponse,
+  LeaseKeepAliveRequest,
+  LeaseTimeToLiveRequest,
+} from '#protocol/etcd'
 import { buildEtcdResponse } from '../apply.ts'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import { ERR_TIMEOUT } from '../errors.ts'

@@ -1,5 +1,5 @@
 /** The replicated lease state: each lease's granted TTL and attached keys. */
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
 
 export interface EtcdLease {
   readonly id: number

@@ -2,7 +2,7 @@
  * Tracks lease expiry on the leader (the lessor in etcd's `lease` package). A new leader resets every lease to its full
  * TTL plus one election timeout.
  */
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { type EtcdLease, type EtcdLeaseMap, toLeaseKey } from './leases.ts'
 
 /** Lease expiry times, in ms on the leader's wall clock. Both maps always hold the same leases. */

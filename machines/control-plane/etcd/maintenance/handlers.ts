@@ -1,5 +1,14 @@
 /** Maintenance and health requests, served from a member's local state (v3rpc/maintenance.go, etcdhttp/health.go). */
 
+import {
+  type Effect,
+  type EventDeliveryMetadata,
+  endStream,
+  pushToStream,
+  type RequestDelivery,
+  respond,
+  writeDisk,
+} from '#actor-model/contract'
 import type { EtcdCallResponse, EtcdErrorResponse, EtcdReply, KeyValue } from '#protocol/etcd'
 import type {
   EtcdAlarm,
@@ -9,15 +18,6 @@ import type {
   EtcdStatusReply,
   HashKvRequest,
 } from '#protocol/etcd-admin'
-import {
-  type Effect,
-  type EventDeliveryMetadata,
-  endStream,
-  pushToStream,
-  type RequestDelivery,
-  respond,
-  writeDisk,
-} from '#runtime/actor/contract'
 import { buildEtcdResponse } from '../apply.ts'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import { toNumericMemberId } from '../membership/identity.ts'

@@ -3,8 +3,8 @@
  * real etcd's, which is a checksum of stored bytes.
  */
 
+import { hashString, mixHashes } from '#actor-model/contract'
 import type { KeyValue } from '#protocol/etcd'
-import { hashString, mixHashes } from '#runtime/actor/contract'
 import type { MvccStore } from '../mvcc/store.ts'
 import { forEachKeyVersion } from '../mvcc/versions.ts'
 

@@ -1,8 +1,8 @@
 /** Conversions between a member's raft ID, actor address, URLs and numeric API ID. */
 
+import type { Address } from '#actor-model/contract'
+import { hashString } from '#actor-model/contract'
 import { type EtcdPeerAddress, etcdPeerActor, type MemberId } from '#protocol/raft'
-import type { Address } from '#runtime/actor/contract'
-import { hashString } from '#runtime/actor/contract'
 
 /** Builds the ID of an added member from its address and the second in which it was added. */
 export const createMemberId = (address: Address, addedAtMs: number): MemberId =>

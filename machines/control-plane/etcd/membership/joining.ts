@@ -3,7 +3,6 @@
  * detect that it was already bootstrapped (cluster state `new`, `isMemberBootstrapped`).
  */
 
-import type { RaftMember, RaftMembersResponse } from '#protocol/raft'
 import {
   call,
   type Effect,
@@ -11,7 +10,8 @@ import {
   type RequestDelivery,
   respond,
   writeDisk,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { RaftMember, RaftMembersResponse } from '#protocol/raft'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import { getPeerUrl } from './identity.ts'
 

@@ -3,9 +3,6 @@
  * methods, `applyConfChange`, `raft.switchToConfig`).
  */
 
-import type { EtcdCallResponse, EtcdErrorResponse } from '#protocol/etcd'
-import type { MemberAddRequest, MemberPromoteRequest, MemberRemoveRequest } from '#protocol/etcd-admin'
-import type { MemberId, MembershipChange, RaftProbeResponse } from '#protocol/raft'
 import {
   call,
   type Effect,
@@ -14,7 +11,10 @@ import {
   type RequestDelivery,
   respond,
   setTimer,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { EtcdCallResponse, EtcdErrorResponse } from '#protocol/etcd'
+import type { MemberAddRequest, MemberPromoteRequest, MemberRemoveRequest } from '#protocol/etcd-admin'
+import type { MemberId, MembershipChange, RaftProbeResponse } from '#protocol/raft'
 import type { EtcdReplicatedState } from '../apply.ts'
 import { deriveRaftConfig, type EtcdContextUpdate, type EtcdMemberContext, isRaftLeader } from '../context.ts'
 import * as errors from '../errors.ts'

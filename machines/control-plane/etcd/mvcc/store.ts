@@ -3,9 +3,9 @@
  * and each writing transaction creates one revision.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { RevisionLog } from '#base/collections/revision-log'
 import type { KeyRange, KeyValue } from '#protocol/etcd'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { ERR_COMPACTED, ERR_FUTURE_REVISION } from '../errors.ts'
 import { compactKeyHistory, getKeyAtRevision, type KeyHistory } from './versions.ts'
 

@@ -1,7 +1,7 @@
 /** Write transactions (mvcc's `storeTxnWrite`). All changes of a transaction share one revision. */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import type { KeyRange, KeyValue } from '#protocol/etcd'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { attachKeyToLease, detachKeyFromLease, type EtcdLeaseMap } from '../lease/leases.ts'
 import { type MvccKeyChange, type MvccStore, toEtcdKeyBounds, visitKeyRange } from './store.ts'
 import {

@@ -1,7 +1,7 @@
 /** The versions of one key (mvcc's keyIndex). A version of 0 is a tombstone: the key was deleted at its `modRevision`. */
 
+import { SortedMap, toSortableKey } from '#actor-model/base/sorted-map'
 import type { KeyValue } from '#protocol/etcd'
-import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 
 /** A key's versions. Most keys have only one, which is stored directly to save an indirection. */
 export type KeyHistory = KeyValue | Versions

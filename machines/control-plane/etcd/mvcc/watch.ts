@@ -3,9 +3,9 @@
  * `/` (the common case), and in a list for other ranges.
  */
 
+import { SortedMap, toSortableKey } from '#actor-model/base/sorted-map'
+import type { CallId } from '#actor-model/contract'
 import { type EtcdWatchEvent, type EtcdWatchRequest, type EtcdWatchResponse, getPrefixRangeEnd } from '#protocol/etcd'
-import type { CallId } from '#runtime/actor/contract'
-import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 import { type EtcdKeyBounds, type MvccKeyChange, toEtcdKeyBounds } from './store.ts'
 import { isLiveKeyVersion } from './versions.ts'
 

@@ -3,8 +3,8 @@
  * forks share unchanged segments.
  */
 
+import { SortedMap, toSortableKey } from '#actor-model/base/sorted-map'
 import type { RaftEntry } from '#protocol/raft'
-import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 
 /** The number of entries per segment, in memory and on disk. */
 const SEGMENT_SIZE = 64

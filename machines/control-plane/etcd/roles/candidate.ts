@@ -1,7 +1,7 @@
 /** Campaigning: a pre-vote followed by the election (`raft.campaign`). */
 
+import { type EventDeliveryMetadata, getMonotonicTime } from '#actor-model/contract'
 import type { MsgPreVoteResp, MsgVoteResp } from '#protocol/raft'
-import { type EventDeliveryMetadata, getMonotonicTime } from '#runtime/actor/contract'
 import type { EtcdContextUpdate, EtcdMemberContext, OutboundRaftMessage } from '../context.ts'
 import { isMembershipChange } from '../membership/members.ts'
 import { resetElectionTimer } from '../raft/election.ts'

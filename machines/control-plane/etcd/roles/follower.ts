@@ -1,7 +1,7 @@
 /** The follower's handling of heartbeats, appends and snapshots. */
 
+import { type EventDeliveryMetadata, getMonotonicTime } from '#actor-model/contract'
 import type { MsgApp, MsgHeartbeat, MsgSnap } from '#protocol/raft'
-import { type EventDeliveryMetadata, getMonotonicTime } from '#runtime/actor/contract'
 import type { EtcdReplicatedState } from '../apply.ts'
 import { deriveRaftConfig, type EtcdContextUpdate, type EtcdMemberContext, measureTrackedSize } from '../context.ts'
 import {

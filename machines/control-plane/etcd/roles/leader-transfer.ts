@@ -1,9 +1,9 @@
 /** Leadership transfer, which changes the leader without an election timeout (`EtcdServer.MoveLeader`). */
 
+import { toSortableKey } from '#actor-model/base/sorted-map'
+import { type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#actor-model/contract'
 import type { EtcdCallResponse } from '#protocol/etcd'
 import type { MoveLeaderRequest } from '#protocol/etcd-admin'
-import { type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/actor/contract'
-import { toSortableKey } from '#runtime/base/sorted-map'
 import { buildEtcdResponse } from '../apply.ts'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import * as errors from '../errors.ts'

@@ -4,10 +4,10 @@
  * store.
  */
 
+import { type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#actor-model/contract'
 import type { EtcdCallResponse, EtcdErrorResponse, RangeRequest, TxnRequest } from '#protocol/etcd'
 import type { EtcdHealthRequest, MemberListRequest } from '#protocol/etcd-admin'
 import type { MemberId, MsgReadIndex, MsgReadIndexResp } from '#protocol/raft'
-import { type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/actor/contract'
 import { executeReadRequest } from '../apply.ts'
 import {
   type EtcdContextUpdate,

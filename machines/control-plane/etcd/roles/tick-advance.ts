@@ -3,8 +3,8 @@
  * connections, so it first waits for two peers (`Transport.ActivePeers`).
  */
 
+import { call, closeChannel, type Effect, type EventDeliveryMetadata, getMonotonicTime } from '#actor-model/contract'
 import type { MemberId } from '#protocol/raft'
-import { call, closeChannel, type Effect, type EventDeliveryMetadata, getMonotonicTime } from '#runtime/actor/contract'
 import {
   EMPTY_PEER_DIAL_STATE,
   type EtcdContextUpdate,

@@ -1,8 +1,8 @@
 /** Maps the action names of the etcd statechart to their implementations. */
 
+import { respond } from '#actor-model/contract'
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse } from '#protocol/etcd'
 import type { RaftWriteRequest } from '#protocol/raft'
-import { respond } from '#runtime/actor/contract'
 import * as errors from '../errors.ts'
 import * as leaseHandlers from '../lease/handlers.ts'
 import * as maintenance from '../maintenance/handlers.ts'

@@ -1,6 +1,6 @@
 /** The XState setup shared by all states of the etcd machine. */
 import { setup } from 'xstate'
-import { withCreateStateConfig } from '#runtime/actor/contract'
+import { withCreateStateConfig } from '#actor-model/contract'
 import type { EtcdMemberContext, EtcdMemberInput } from '../context.ts'
 import { ETCD_REQUEST_TIMEOUT_MS } from '../proposals.ts'
 import { ELECTION_TIMEOUT_MS, RAFT_HEARTBEAT_INTERVAL_MS } from '../raft/election.ts'

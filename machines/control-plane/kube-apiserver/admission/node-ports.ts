@@ -1,7 +1,7 @@
 /** Allocates the node ports of Services (pkg/registry/core/service/portallocator). */
 
+import { deriveRandom } from '#actor-model/contract'
 import type { Service } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 import { type RegistryWriteAttempt, rejectWrite } from '../registry/attempt.ts'
 import { hasNodePorts, needsHealthCheckNodePort, shouldAllocateNodePorts } from '../registry/resources/services.ts'
 import { newInvalidStatus } from '../registry/validation.ts'

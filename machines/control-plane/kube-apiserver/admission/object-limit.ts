@@ -1,7 +1,7 @@
 /** The simulator's own limit on stored objects, which keeps a cluster within memory. Upstream has no such plugin. */
 
+import { LimitExceededError } from '#actor-model/contract'
 import type { ApiObject } from '#protocol/objects'
-import { LimitExceededError } from '#runtime/actor/contract'
 import type { RegistryWriteAttempt, WriteRejection } from '../registry/attempt.ts'
 import { getResourceCache } from '../watch-cache/watch-cache.ts'
 import { rejectAdmission } from './plugin.ts'

@@ -1,10 +1,10 @@
 /** Assigns a ServiceAccount to each new Pod and mounts its token (plugin/pkg/admission/serviceaccount). */
 
+import { deriveRandom } from '#actor-model/contract'
 import { generateNameSuffix } from '#api/meta/names'
 import { deepFreeze } from '#base/collections/deep-freeze'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { core, Pod, ServiceAccount } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 import { type RegistryWriteAttempt, rejectWrite } from '../registry/attempt.ts'
 import { newForbidden } from '../statuses.ts'
 import { getResourceCache } from '../watch-cache/watch-cache.ts'

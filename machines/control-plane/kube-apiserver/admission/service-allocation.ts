@@ -4,10 +4,10 @@
  * the existing Services.
  */
 
+import { deriveRandom } from '#actor-model/contract'
 import { formatIpAddress, parseIpSloppy } from '#base/net/ip-address'
 import { type Cidr, cidrContains, getIndexedIp } from '#base/net/ipv4'
 import { type ApiObject, objectKey, type Service } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 import { type RegistryWriteAttempt, rejectWrite } from '../registry/attempt.ts'
 import { normalizeServiceSpecUpdate } from '../registry/resources/services.ts'
 import { newInvalidStatus } from '../registry/validation.ts'

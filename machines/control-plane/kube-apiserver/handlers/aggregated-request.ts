@@ -3,8 +3,8 @@
  * pkg/apiserver/handler_proxy.go).
  */
 import { setup } from 'xstate'
+import { type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#actor-model/contract'
 import type { ApiClientAddress, ApiRequest, ApiResponse } from '#protocol/api'
-import { type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/actor/contract'
 import { type ClientCall, newReadTimeoutError, newServiceUnavailable, respondWithError } from '../statuses.ts'
 
 export interface AggregatedRequestInput extends ClientCall {

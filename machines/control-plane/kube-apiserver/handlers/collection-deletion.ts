@@ -2,10 +2,10 @@
  * Handles a deletecollection request: lists once, then deletes the objects sequentially (deleteCollectionWorkers is 1).
  */
 import { setup } from 'xstate'
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { type CallLostEvent, call, contextFromInput, createActionHelpers, respond } from '#actor-model/contract'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { type CallLostEvent, call, contextFromInput, createActionHelpers, respond } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import type { LocalApiServerAddress } from '../messages.ts'
 import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import { type ClientCall, newInternalError, newWriteTimeoutError, toErrorResponse } from '../statuses.ts'

@@ -1,11 +1,11 @@
 /** Decides whether a request is rejected, served from the watch cache, or delegated to a handler actor. */
 
+import { type Address, type CallId, type Effect, endStream, pushToStream, respond } from '#actor-model/contract'
 import { omitNestedFields } from '#api/schema/omit-fields'
 import type { ResourceInfo } from '#api/schema/schema'
 import { getSubresourceReleaseHint } from '#api/versions/other-releases'
 import type { ApiRequest, ApiResponse, Status, WatchFailed } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { type Address, type CallId, type Effect, endStream, pushToStream, respond } from '#runtime/actor/contract'
 import { isAuthenticated, isRequestAuthorized, newAuthorizationFailure } from '../auth/authorization.ts'
 import { handleReviewRequest, isReviewResource } from '../auth/reviews.ts'
 import { isConnectRequest, validateConnectRequest } from '../pod-subresources/connect-validation.ts'

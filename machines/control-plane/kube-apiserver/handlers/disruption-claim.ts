@@ -4,19 +4,6 @@
  * pkg/registry/core/pod/storage/eviction.go).
  */
 import { setup } from 'xstate'
-import { PDB_RESOURCE, pdbSelectsPod } from '#api/scheduling/disruption-budget'
-import { getFeatures } from '#api/versions/features'
-import {
-  buildGetRequest,
-  buildListRequest,
-  buildUpdateRequest,
-  getErrorReason,
-  isSuccessResponse,
-  REQUEST_TIMEOUT_MS,
-  toObjectRequestTarget,
-} from '#client/requests'
-import type { ApiResponse, Status, UserInfo } from '#protocol/api'
-import type { Pod, PodDisruptionBudget } from '#protocol/objects'
 import {
   type Address,
   type CallId,
@@ -30,7 +17,20 @@ import {
   initialContext,
   type ProtocolEvent,
   respond,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { PDB_RESOURCE, pdbSelectsPod } from '#api/scheduling/disruption-budget'
+import { getFeatures } from '#api/versions/features'
+import {
+  buildGetRequest,
+  buildListRequest,
+  buildUpdateRequest,
+  getErrorReason,
+  isSuccessResponse,
+  REQUEST_TIMEOUT_MS,
+  toObjectRequestTarget,
+} from '#client/requests'
+import type { ApiResponse, Status, UserInfo } from '#protocol/api'
+import type { Pod, PodDisruptionBudget } from '#protocol/objects'
 import type { LocalApiServerAddress } from '../messages.ts'
 import {
   canEvictUnhealthyPod,

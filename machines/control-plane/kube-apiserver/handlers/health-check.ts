@@ -4,8 +4,6 @@
  * load balancers must avoid it.
  */
 import { setup } from 'xstate'
-import type { ApiHealthResponse } from '#protocol/api'
-import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import {
   type Address,
   type CallId,
@@ -15,7 +13,9 @@ import {
   defineActor,
   initialContext,
   respond,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { ApiHealthResponse } from '#protocol/api'
+import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import { ETCD_HEALTH_REQUEST } from '../storage/etcd-requests.ts'
 
 export interface ApiHealthCheckInput {

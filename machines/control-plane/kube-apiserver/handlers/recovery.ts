@@ -1,6 +1,5 @@
 /** An exception while handling a request fails only that request. Upstream: `WithPanicRecovery` in apiserver/pkg/server/filters. */
 
-import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
 import {
   type Address,
   type CallId,
@@ -9,7 +8,8 @@ import {
   respond,
   send,
   stop,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
 import { recoverQuotaEvaluator } from '../quota/evaluator.ts'
 import { newFailureStatus, toErrorResponse } from '../statuses.ts'
 import type { WebhookCallInput } from '../webhooks/call.ts'

@@ -1,7 +1,6 @@
 /** Builds the addresses and inputs of the actors that handle individual requests. */
 
-import type { ApiRequest } from '#protocol/api'
-import type { EtcdAddress } from '#protocol/etcd'
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type Address,
   type CallEffect,
@@ -10,8 +9,9 @@ import {
   getAddressHost,
   type SpawnEffect,
   spawn,
-} from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import type { ApiRequest } from '#protocol/api'
+import type { EtcdAddress } from '#protocol/etcd'
 import type { ApiserverFlags } from '../flags.ts'
 import type { LocalApiServerAddress } from '../messages.ts'
 import { isConnectRequest } from '../pod-subresources/connect-validation.ts'

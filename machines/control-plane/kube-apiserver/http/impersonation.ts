@@ -1,8 +1,9 @@
 /** User impersonation, as used by `kubectl --as` (apiserver/pkg/endpoints/filters/impersonation.go). */
+
+import { tryCall } from '#actor-model/base/try-call'
 import type { RequestAttributes } from '#api/cel/library/authorizer'
 import { formatGroupResource } from '#api/schema/schema'
 import type { Status, UserInfo } from '#protocol/api'
-import { tryCall } from '#runtime/base/try-call'
 import { authorize } from '../auth/authorization.ts'
 import { newForbidden } from '../statuses.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'

@@ -3,10 +3,10 @@
  * (apimachinery/pkg/util/remotecommand).
  */
 import { setup } from 'xstate'
+import { type CallLostEvent, call, contextFromInput, createActionHelpers, respond } from '#actor-model/contract'
 import type { PodExecResult, Status } from '#protocol/api'
 import type { CriErrorResponse, CriResponse, ExecInput, ExecResult, ExecSync } from '#protocol/cri'
 import type { HttpResponse } from '#protocol/network'
-import { type CallLostEvent, call, contextFromInput, createActionHelpers, respond } from '#runtime/actor/contract'
 import { type ClientCall, newFailureStatus, withContainerDown, withUnavailableBackend } from '../statuses.ts'
 import type { PodExecOptions } from './exec-location.ts'
 import { dialKubelet, formatConnectionLoss, KUBELET_DIAL_TIMEOUT_MS } from './kubelet-connection.ts'

@@ -2,9 +2,10 @@
  * The API server's connection to a kubelet (pkg/kubelet/client). A real kubelet relays logs and commands. Here they go
  * directly to the container runtime, and a request to the kubelet's port stands for the connection.
  */
+
+import { type Callee, type CallLostEvent, call } from '#actor-model/contract'
 import { kubeletActor } from '#protocol/kubelet'
 import type { HttpRequest } from '#protocol/network'
-import { type Callee, type CallLostEvent, call } from '#runtime/actor/contract'
 
 export const KUBELET_PORT = 10_250
 export const KUBELET_DIAL_TIMEOUT_MS = 30_000

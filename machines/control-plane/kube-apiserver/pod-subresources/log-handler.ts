@@ -4,13 +4,13 @@
  */
 
 import { setup } from 'xstate'
+import { busy, type CallLostEvent, call, contextFromInput, createActionHelpers } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiRequest, Status } from '#protocol/api'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import type { HttpResponse } from '#protocol/network'
 import type { Node, Pod } from '#protocol/objects'
 import type { LogResponse } from '#protocol/workload'
-import { busy, type CallLostEvent, call, contextFromInput, createActionHelpers } from '#runtime/actor/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
 import { findServedResource, type ServedApi } from '../served-resources.ts'
 import { type ClientCall, respondToClient, respondWithError } from '../statuses.ts'

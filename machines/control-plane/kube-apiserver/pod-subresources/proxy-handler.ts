@@ -3,7 +3,6 @@
  * then the container that listens on the port (apimachinery/pkg/util/proxy and the kubelet's `PortForward`).
  */
 import { setup } from 'xstate'
-import type { HttpRequest, HttpResponse, PodLookupResponse } from '#protocol/network'
 import {
   type Callee,
   type CallLostEvent,
@@ -11,7 +10,8 @@ import {
   contextFromInput,
   createActionHelpers,
   respond,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { HttpRequest, HttpResponse, PodLookupResponse } from '#protocol/network'
 import { type ClientCall, newFailureStatus, toErrorResponse } from '../statuses.ts'
 import type { PodProxyTarget } from './proxy-location.ts'
 

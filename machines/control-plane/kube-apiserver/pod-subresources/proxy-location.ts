@@ -3,12 +3,12 @@
  * pkg/registry/core/service/storage). Pods and Services are addressed as `web`, `web:80` or `https:web:443`.
  */
 
+import { deriveRandom } from '#actor-model/contract'
 import type { ApiRequest, Status } from '#protocol/api'
 import { getRuntimeAddress, type RuntimeAddress } from '#protocol/container-runtimes'
 import { kubeletActor } from '#protocol/kubelet'
 import { type ProxiedMessage, toEndpointTarget } from '#protocol/network'
 import type { Endpoints, Node, Pod, Service } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 import { newBadRequest, newFailureStatus, newNotFound } from '../statuses.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 import { KUBELET_PORT } from './kubelet-connection.ts'

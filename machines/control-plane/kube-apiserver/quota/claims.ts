@@ -3,12 +3,12 @@
  * (`checkQuotas` in k8s.io/apiserver/pkg/admission/plugin/resourcequota/controller.go).
  */
 
+import type { Address, CallId } from '#actor-model/contract'
 import { checkQuotaRequest, type QuotaRequest } from '#api/quota/check'
 import { areResourceListsEqual } from '#api/quota/resource-list'
 import type { ResourceQuota } from '#api/quota/usage'
 import type { ApiRequest, Status } from '#protocol/api'
 import type { ResourceName } from '#protocol/objects'
-import type { Address, CallId } from '#runtime/actor/contract'
 import { isApplyRequest } from '../registry/field-managers.ts'
 import { newForbidden } from '../statuses.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'

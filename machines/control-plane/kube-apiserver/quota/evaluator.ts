@@ -4,15 +4,6 @@
  * (k8s.io/apiserver/pkg/admission/plugin/resourcequota/controller.go).
  */
 import { setup } from 'xstate'
-import type { ResourceQuota } from '#api/quota/usage'
-import {
-  buildListRequest,
-  buildUpdateRequest,
-  isSuccessResponse,
-  REQUEST_TIMEOUT_MS,
-  toObjectRequestTarget,
-} from '#client/requests'
-import type { ApiResponse, Status, UserInfo } from '#protocol/api'
 import {
   type CallLostEvent,
   call,
@@ -27,7 +18,16 @@ import {
   respond,
   spawn,
   stop,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { ResourceQuota } from '#api/quota/usage'
+import {
+  buildListRequest,
+  buildUpdateRequest,
+  isSuccessResponse,
+  REQUEST_TIMEOUT_MS,
+  toObjectRequestTarget,
+} from '#client/requests'
+import type { ApiResponse, Status, UserInfo } from '#protocol/api'
 import type { CacheRevisionReached, LocalApiServerAddress } from '../messages.ts'
 import { newWriteTimeoutError } from '../statuses.ts'
 import {

@@ -1,11 +1,11 @@
 /** Object creation (`rest.BeforeCreate` and each strategy's `PrepareForCreate`). */
 
+import { deriveRandom } from '#actor-model/contract'
 import { generateObjectName, generateUid } from '#api/meta/names'
 import { deepFreeze } from '#base/collections/deep-freeze'
 import { type Mutable, shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 import { newInternalError } from '../statuses.ts'
 import { withoutResourceVersion } from '../storage/versioner.ts'
 import {

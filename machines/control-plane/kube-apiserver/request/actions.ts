@@ -1,11 +1,11 @@
 /** Actions of the write request machine. */
 
+import { busy, call, send } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { detectGatedFieldsInRequest } from '#api/assumptions/gated-fields'
 import type { Status } from '#protocol/api'
 import type { LeaseReply } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
-import { busy, call, send } from '#runtime/actor/contract'
 import { BUILT_IN_MUTATING_PLUGINS, runMutatingAdmission, runValidatingAdmission } from '../admission/index.ts'
 import { newAuthorizationFailure } from '../auth/authorization.ts'
 import type { DisruptionBudgetRequest } from '../handlers/disruption-claim.ts'

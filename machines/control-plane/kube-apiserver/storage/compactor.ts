@@ -4,8 +4,6 @@
  */
 
 import { setup } from 'xstate'
-import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply, TxnReply, TxnRequest } from '#protocol/etcd'
-import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import {
   type CallLostEvent,
   call,
@@ -13,7 +11,9 @@ import {
   createActionHelpers,
   defineActor,
   periodic,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply, TxnReply, TxnRequest } from '#protocol/etcd'
+import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 
 export interface EtcdCompactorInput {
   readonly etcd: readonly EtcdAddress[]

@@ -3,8 +3,8 @@
  * because etcd's client sets `WaitForReady`.
  */
 
+import { call, type Effect } from '#actor-model/contract'
 import type { EtcdAddress, LeaseGrantRequest, RangeRequest, TxnRequest } from '#protocol/etcd'
-import { call, type Effect } from '#runtime/actor/contract'
 import type { LocalApiServerAddress } from '../messages.ts'
 
 interface EtcdCaller {

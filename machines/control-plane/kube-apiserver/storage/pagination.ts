@@ -2,11 +2,11 @@
  * Paginated and exact-revision lists, which are read from etcd's history (`GetList` in apiserver/pkg/storage/etcd3).
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { ResourceInfo } from '#api/schema/schema'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
 import { getPrefixRangeEnd, type RangeReply, type RangeRequest } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   newBadRequest,
   newContinueExpiredError,

@@ -2,8 +2,9 @@
  * Tells listeners about the objects that any cluster or fork of this thread stores. The output filter learns Secret
  * values here, because a run can create and delete them at any time. Listeners cannot affect the simulation.
  */
+
+import type { Effect } from '#actor-model/contract'
 import type { TxnRequest } from '#protocol/etcd'
-import type { Effect } from '#runtime/actor/contract'
 
 type WriteListener = (value: unknown) => void
 

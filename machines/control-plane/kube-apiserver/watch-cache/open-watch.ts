@@ -1,8 +1,5 @@
 /** Starts a watch from a revision in the cache's history or from the current state (`Watch` in storage/cacher). */
 
-import { CRD_RESOURCE } from '#api/crd/crd'
-import type { ApiRequest, WatchChange, WatchEvents, WatchFailed } from '#protocol/api'
-import type { ApiObject } from '#protocol/objects'
 import {
   type CallId,
   deriveRandom,
@@ -12,7 +9,10 @@ import {
   periodic,
   pushToStream,
   setTimer,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { CRD_RESOURCE } from '#api/crd/crd'
+import type { ApiRequest, WatchChange, WatchEvents, WatchFailed } from '#protocol/api'
+import type { ApiObject } from '#protocol/objects'
 import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import { newResourceExpired } from '../statuses.ts'
 import { parseRequestedRevision, selectCachedObjects } from './reads.ts'

@@ -1,8 +1,8 @@
 /** Serves get and list from the watch cache. Reads that must wait for etcd are in `handlers/read.ts`. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { ApiRequest, ApiResponse, ListResult, Status } from '#protocol/api'
 import { type ApiObject, type ResourceName, toNamespacedKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { newInvalidResourceVersionError, newNotFoundForRequest, toErrorResponse } from '../statuses.ts'
 import { hasNoSelectors, matchesSelectionPredicate, type SelectionPredicate } from './selection-predicate.ts'
 import { getResourceCache, type ResourceCache, type WatchCache } from './watch-cache.ts'

@@ -1,8 +1,8 @@
 /** Deferred responses: readers waiting for a revision, and watchers that are due a bookmark. */
 
+import { type SortedMap, toSortableKey } from '#actor-model/base/sorted-map'
+import { type Address, type CallId, type Effect, periodic, respond, setTimer } from '#actor-model/contract'
 import type { ResourceName } from '#protocol/objects'
-import { type Address, type CallId, type Effect, periodic, respond, setTimer } from '#runtime/actor/contract'
-import { type SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 import type { CacheRevisionReached } from '../messages.ts'
 import type { WatchCache } from './watch-cache.ts'
 import { hasBookmarkWatchers, type IndexedWatchers } from './watchers.ts'

@@ -3,11 +3,11 @@
  * cache and an etcd watch per resource; here a single watch feeds all resources.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { RevisionLog } from '#base/collections/revision-log'
 import type { WatchChange } from '#protocol/api'
 import type { EtcdWatchEvent, KeyValue } from '#protocol/etcd'
 import type { ApiObject, Pod, ResourceName } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { parseEtcdKey, type ResourcesByEtcdPrefix } from '../storage/etcd-keys.ts'
 import { withResourceVersion } from '../storage/versioner.ts'
 

@@ -3,10 +3,10 @@
  * affect (`indexedWatchers` in apiserver/pkg/storage/cacher).
  */
 
+import { SortedMap, toSortableKey } from '#actor-model/base/sorted-map'
+import { type CallId, type Effect, pushToStream } from '#actor-model/contract'
 import type { WatchChange, WatchEvents } from '#protocol/api'
 import { type ApiObject, type ResourceName, toNamespacedKey } from '#protocol/objects'
-import { type CallId, type Effect, pushToStream } from '#runtime/actor/contract'
-import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 import { withoutResourceVersion, withResourceVersion } from '../storage/versioner.ts'
 import { matchesAllObjects, matchesSelectionPredicate, type SelectionPredicate } from './selection-predicate.ts'
 import { getBoundNodeName, type WatchCacheEvent } from './watch-cache.ts'

@@ -1,10 +1,5 @@
 /** Sends one review to an admission or conversion webhook (k8s.io/apiserver/pkg/util/webhook). */
 import { setup } from 'xstate'
-import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import { hasValidCaBundle } from '#api/authentication/x509'
-import { generateUid } from '#api/meta/names'
-import type { HttpRequestFinished } from '#protocol/http-client'
-import { WEBHOOK_GATEWAY_ADDRESS, type WebhookFunctions, type WebhookHttpResponse } from '#protocol/webhook'
 import {
   type CallLostEvent,
   call,
@@ -13,7 +8,12 @@ import {
   defineActor,
   type Recipient,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { hasValidCaBundle } from '#api/authentication/x509'
+import { generateUid } from '#api/meta/names'
+import type { HttpRequestFinished } from '#protocol/http-client'
+import { WEBHOOK_GATEWAY_ADDRESS, type WebhookFunctions, type WebhookHttpResponse } from '#protocol/webhook'
 import { answerReview, hasWebhookFunction } from './functions.ts'
 import { closePodRequest, findPodRequestError, formatPostError, startPodRequest, TIMEOUT_ERROR } from './pod-request.ts'
 import type { WebhookCall, WebhookResult, WebhookReview, WebhookTarget } from './types.ts'

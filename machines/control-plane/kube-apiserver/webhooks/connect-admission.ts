@@ -1,15 +1,15 @@
 /** Calls the admission webhooks for exec, attach, port-forward and proxy requests (`ConnectResource` in endpoints/handlers). */
 import { setup } from 'xstate'
-import type { ResourceInfo } from '#api/schema/schema'
-import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
-import type { ApiObject } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
   contextFromInput,
   createActionHelpers,
   type EventDeliveryMetadata,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { ResourceInfo } from '#api/schema/schema'
+import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
+import type { ApiObject } from '#protocol/objects'
 import type { AdmissionAttributes } from '../admission/policies/attributes.ts'
 import type { PodExecOptions } from '../pod-subresources/exec-location.ts'
 import type { PodProxyOptions } from '../pod-subresources/proxy-location.ts'

@@ -1,8 +1,6 @@
 /** Serves a get, list, watch or deletecollection of a custom resource that has a conversion webhook. */
 import { setup } from 'xstate'
-import { coerceToOwnSchema } from '#api/conversion/custom-resources'
-import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
-import type { ApiObject } from '#protocol/objects'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type CallLostEvent,
   call,
@@ -13,8 +11,10 @@ import {
   pushToStream,
   respond,
   type StreamEndedEvent,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { coerceToOwnSchema } from '#api/conversion/custom-resources'
+import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
+import type { ApiObject } from '#protocol/objects'
 import { rejectRequest } from '../handlers/dispatch.ts'
 import type { CacheRevisionReached } from '../messages.ts'
 import { toScale } from '../registry/subresources/scale.ts'

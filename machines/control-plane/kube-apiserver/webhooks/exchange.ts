@@ -9,7 +9,7 @@ import {
   getAddressHost,
   type SpawnEffect,
   spawn,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
 import { webhookCallActor } from './call.ts'
 import { resolveWebhookTarget, type WebhookClient } from './target.ts'
 import type { WebhookExchange, WebhookResult } from './types.ts'

@@ -1,8 +1,9 @@
 /** Answers a review inside the simulation, with the user's function or by default. */
+
+import { getErrorMessage, isAssertionError } from '#actor-model/contract'
 import { getOwnProperty } from '#base/collections/own-property'
 import { encodeBase64 } from '#base/encoding/base64'
 import type { WebhookFunctions } from '#protocol/webhook'
-import { getErrorMessage, isAssertionError } from '#runtime/actor/contract'
 import type { WebhookCall, WebhookResult } from './types.ts'
 
 export const hasWebhookFunction = ({ admission, conversion }: WebhookFunctions, { webhook, review }: WebhookCall) =>

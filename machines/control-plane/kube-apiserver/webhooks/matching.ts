@@ -1,4 +1,6 @@
 /** Decides which admission webhooks a request calls (`ShouldCallHook` in apiserver/pkg/admission/plugin/webhook/generic). */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { toCelValue } from '#api/cel/values'
 import type { ResourceInfo } from '#api/schema/schema'
@@ -6,7 +8,6 @@ import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import type { AdmissionRequest } from '#protocol/webhook'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import type { AdmissionAttributes } from '../admission/policies/attributes.ts'
 import { evaluateMatchConditions } from '../admission/policies/evaluate.ts'
 import { compileExpression } from '../admission/policies/expressions.ts'

@@ -1,9 +1,9 @@
 /** The HTTP request that carries a review to a pod. The pod decides only whether and when the call succeeds. */
 
+import { type Address, type Effect, send, spawn } from '#actor-model/contract'
 import { stringifyExactJson } from '#base/encoding/int64'
 import { type HttpRequestFinished, httpClientActor } from '#protocol/http-client'
 import { formatStatusError } from '#protocol/webhook'
-import { type Address, type Effect, send, spawn } from '#runtime/actor/contract'
 import { formatRefusal } from './target.ts'
 import type { WebhookCall, WebhookReview, WebhookRoute, WebhookTarget } from './types.ts'
 

@@ -1,5 +1,6 @@
 /** Finds where the call of a webhook goes (decision 80). */
 
+import { deriveRandom } from '#actor-model/contract'
 import { cleanPath } from '#base/clean-path'
 import { nodeNetworkActor } from '#protocol/cni'
 import { isFakeNode } from '#protocol/kwok'
@@ -7,7 +8,6 @@ import type { Endpoint } from '#protocol/network'
 import type { EndpointSlice, Node, Service } from '#protocol/objects'
 import { categorizeEndpoints, isProxied } from '#protocol/proxy-endpoints'
 import { ROUTER_ADDRESS } from '#protocol/router'
-import { deriveRandom } from '#runtime/actor/contract'
 import type { ApiserverFlags } from '../flags.ts'
 import { chooseEndpoint } from '../pod-subresources/proxy-location.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'

@@ -1,11 +1,11 @@
 /** Webhook configurations as they are stored, and the data of one call. */
 
+import type { Address, CallId, Recipient } from '#actor-model/contract'
 import type { RuleWithOperations } from '#api/validation/admissionregistration/match-rules'
 import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
 import type { ApiObject, admission, LabelSelector } from '#protocol/objects'
 import type { Packet } from '#protocol/packet'
 import type { AdmissionRequest } from '#protocol/webhook'
-import type { Address, CallId, Recipient } from '#runtime/actor/contract'
 import type { ApiserverFlags } from '../flags.ts'
 import type { LocalApiServerAddress } from '../messages.ts'
 import type { ServedApi } from '../served-resources.ts'

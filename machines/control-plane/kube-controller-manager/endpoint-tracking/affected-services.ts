@@ -1,7 +1,7 @@
 /** Finds the Services affected by a pod change (`GetServicesToUpdateOnPodChange` in endpointslice/util). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { objectKey, type Pod, type Service } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { detectPodEndpointChanges } from './pod.ts'
 import { findServicesSelectingLabels, hasServiceWithSelector } from './selector-cache.ts'
 

@@ -3,11 +3,11 @@
  * caches, so a pod change recomputes one SortedMap path instead of scanning every pod.
  */
 
+import { MemoizedTreeFold, type SortedMap } from '#actor-model/base/sorted-map'
 import { type Labels, matchesLabelSet } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject, Service } from '#protocol/objects'
-import { MemoizedTreeFold, type SortedMap } from '#runtime/base/sorted-map'
 
 const NONE: readonly never[] = []
 const concat = <T>(a: readonly T[], b: readonly T[]): readonly T[] => {

@@ -1,10 +1,10 @@
 /** The actions of the binding cycle machine. */
 
+import { call, getMonotonicTime, send } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import { buildCreateRequest, buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 import { toExtenderAddress } from '#protocol/extender'
 import { objectKey } from '#protocol/objects'
-import { call, getMonotonicTime, send } from '#runtime/actor/contract'
 import type { CachedPv, CachedPvc } from '../cache/storage.ts'
 import {
   buildExtenderBindRequest,

@@ -3,8 +3,8 @@
  * other pods. If it fails, the pod is removed from the scheduler cache and requeued.
  */
 import { setup } from 'xstate'
+import { contextFromInput, getMonotonicTime } from '#actor-model/contract'
 import { isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
-import { contextFromInput, getMonotonicTime } from '#runtime/actor/contract'
 import { getExtenderBindError, type SchedulerExtender } from '../extenders/extender.ts'
 import { NO_VOLUME_BINDING_UPDATES } from '../volumes/volume-binder.ts'
 import { bindingCycleActions, getNextVolumeUpdate, getVolumeBindingProgress } from './actions.ts'

@@ -1,5 +1,5 @@
 /** The steps after node selection: reserving the node, starting the binding cycle and handling its result. */
-import { type Address, type Effect, getAddressHost, type HostClock, spawn, stop } from '#runtime/actor/contract'
+import { type Address, type Effect, getAddressHost, type HostClock, spawn, stop } from '#actor-model/contract'
 import { assumePod, forgetAssumedPod } from '../cache/cache.ts'
 import type { ExistingNodeInfo } from '../cache/node-info.ts'
 import { moveAllToActiveOrBackoffQueue } from '../event-handlers.ts'

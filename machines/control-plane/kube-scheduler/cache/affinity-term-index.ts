@@ -3,9 +3,9 @@
  * share their terms, so each term is stored once with a pod count per node.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { Labels } from '#api/selectors/selector'
 import type { Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   aggregateMapEntriesMemoized,
   createTopologyCountAggregator,

@@ -3,6 +3,7 @@
  * every version can serve as a snapshot.
  */
 
+import { MemoizedTreeFold, SortedMap } from '#actor-model/base/sorted-map'
 import type { Labels } from '#api/selectors/selector'
 import type { Features } from '#api/versions/features'
 import {
@@ -14,7 +15,6 @@ import {
   type PodDisruptionBudget,
   type Service,
 } from '#protocol/objects'
-import { MemoizedTreeFold, SortedMap } from '#runtime/base/sorted-map'
 import { deleteNominatedPod, NO_POD_NOMINATIONS, type PodNominations } from '../queue/nominations.ts'
 import { HOSTNAME_TOPOLOGY_KEY } from '../topology/tally.ts'
 import { type AffinityTermIndex, EMPTY_AFFINITY_TERM_INDEX, updateAffinityTermIndex } from './affinity-term-index.ts'

@@ -1,8 +1,8 @@
 /** Builds a scheduler cache from a cluster dump (`kubectl get nodes,pods,… -A -o yaml`). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import { type ApiObject, objectKey, type Pod, type ResourceName } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { handleInformerChanges } from '../event-handlers.ts'
 import { EMPTY_SCHEDULING_QUEUE } from '../queue/queue.ts'
 import { SCHEDULER_WATCHED_RESOURCES } from '../scheduling-cycle.ts'

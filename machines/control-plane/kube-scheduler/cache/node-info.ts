@@ -1,8 +1,8 @@
 /** A node with aggregated data about its pods, updated incrementally (`framework.NodeInfo`). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { type Labels, NO_LABELS } from '#api/selectors/selector'
 import type { core, Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   addResourceAmounts,
   type NonZeroRequests,

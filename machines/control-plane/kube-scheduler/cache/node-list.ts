@@ -2,7 +2,7 @@
  * Lists the nodes in evaluation order and tracks recent changes, so that per-node caches can invalidate only the
  * affected entries.
  */
-import type { SortedMap } from '#runtime/base/sorted-map'
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import type { SchedulerSnapshot } from './cache.ts'
 import type { ExistingNodeInfo, NodeInfo } from './node-info.ts'
 import { listNodeNamesRoundRobin, type ZoneNodeTree } from './node-tree.ts'

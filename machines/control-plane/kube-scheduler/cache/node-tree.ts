@@ -3,10 +3,10 @@
  * (backend/cache/node_tree.go). Zones and their nodes keep their insertion order.
  */
 
+import { SortedMap, toSortableKey } from '#actor-model/base/sorted-map'
 import { getRegionAndZone } from '#api/scheduling/region-and-zone'
 import { type Labels, NO_LABELS } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 
 export interface ZoneNodeTree {
   /** The zones by ordinal, each with its node names by ordinal. */

@@ -3,9 +3,9 @@
  * its required labels.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { LabelSelector, Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import type { PodInfo } from './pod-info.ts'
 
 /** Pods by `key=value` label. The empty key holds all pods. */

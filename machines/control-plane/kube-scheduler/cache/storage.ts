@@ -1,5 +1,6 @@
 /** The scheduler's cache of PVCs, PVs, StorageClasses and CSI objects, used by the volume plugins. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { BIND_COMPLETED_ANNOTATION, getStorageClassName, SELECTED_NODE_ANNOTATION } from '#api/storage/binding'
 import type { CacheDelta } from '#protocol/cache'
 import type {
@@ -11,7 +12,6 @@ import type {
   storage,
   VolumeAttachment,
 } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import type { PodInfo } from './pod-info.ts'
 
 export type CachedPvc = PersistentVolumeClaim

@@ -3,8 +3,6 @@
  * The scheduling loop waits for the final result.
  */
 import { setup } from 'xstate'
-import { type ExtenderResponse, toExtenderAddress } from '#protocol/extender'
-import type { Pod } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
@@ -13,7 +11,9 @@ import {
   defineActor,
   type Recipient,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { type ExtenderResponse, toExtenderAddress } from '#protocol/extender'
+import type { Pod } from '#protocol/objects'
 import {
   applyExtenderResponse,
   buildExtenderRequest,

@@ -1,7 +1,7 @@
 /** Starts the extender calls of a scheduling attempt and applies their results to the attempt. */
 
+import { type Address, type Effect, getAddressHost, spawn } from '#actor-model/contract'
 import { getOwnProperty } from '#base/collections/own-property'
-import { type Address, type Effect, getAddressHost, spawn } from '#runtime/actor/contract'
 import type { PodInfo } from '../cache/pod-info.ts'
 import type { PluginRejection } from '../framework/filtering.ts'
 import type { NodeFilterResult } from '../framework/find-nodes.ts'

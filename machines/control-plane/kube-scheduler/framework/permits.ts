@@ -3,16 +3,9 @@
  * pod, rejects it or makes it wait. The default profile has none.
  */
 
+import { ActorUsageError, type Address, call, type Effect, getAddressHost, toMilliseconds } from '#actor-model/contract'
 import { formatDuration } from '#base/time/duration'
 import { type PermitRequest, type PermitResponse, permitPluginActor } from '#protocol/extender'
-import {
-  ActorUsageError,
-  type Address,
-  call,
-  type Effect,
-  getAddressHost,
-  toMilliseconds,
-} from '#runtime/actor/contract'
 import { bindingCycleActor } from '../binding/types.ts'
 import { forgetAssumedPod } from '../cache/cache.ts'
 import { EXTENDER_PLUGIN_NAME } from '../extenders/extender.ts'

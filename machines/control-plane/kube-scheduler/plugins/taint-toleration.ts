@@ -2,9 +2,9 @@
  * The TaintToleration plugin rejects nodes with untolerated taints and penalizes untolerated PreferNoSchedule taints.
  */
 
+import { MemoizedTreeFold } from '#actor-model/base/sorted-map'
 import { findUntoleratedTaint, tolerationsTolerateTaint } from '#api/scheduling/tolerations'
 import type { core, Node } from '#protocol/objects'
-import { MemoizedTreeFold } from '#runtime/base/sorted-map'
 import { createUnresolvableStatus, defaultNormalizeScore, type SchedulerPlugin } from '../framework/plugin.ts'
 
 /** The PreScore state holds the pod's tolerations that apply to PreferNoSchedule. */

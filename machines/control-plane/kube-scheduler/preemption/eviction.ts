@@ -4,6 +4,16 @@
  */
 
 import { setup } from 'xstate'
+import {
+  type CallLostEvent,
+  call,
+  contextFromInput,
+  createActionHelpers,
+  defineActor,
+  getMonotonicTime,
+  type Recipient,
+  send,
+} from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import {
   buildDeleteRequest,
@@ -15,16 +25,6 @@ import {
 import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
 import type { EventRecorderAddress } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
-import {
-  type CallLostEvent,
-  call,
-  contextFromInput,
-  createActionHelpers,
-  defineActor,
-  getMonotonicTime,
-  type Recipient,
-  send,
-} from '#runtime/actor/contract'
 import { buildDisruptionTargetPatch, createPreemptedEvent, hasPreemptionCondition } from '../report.ts'
 
 export interface VictimEvictionInput {

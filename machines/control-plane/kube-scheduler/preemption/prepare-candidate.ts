@@ -7,7 +7,7 @@ import {
   getMonotonicTime,
   type HostClock,
   spawn,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
 import { reserveRateLimitToken } from '../rate-limiter.ts'
 import type { SchedulerContext, SchedulingAttempt } from '../scheduling-cycle.ts'
 import { createUnschedulableFailure } from '../scheduling-cycle.ts'

@@ -3,8 +3,8 @@
  * backend/queue). Pods of equal or lower priority are scheduled as if the nominated pods were already running.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { type PodInfo, toPodInfo } from '../cache/pod-info.ts'
 
 export interface PodNominations {

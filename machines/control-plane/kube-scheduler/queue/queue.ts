@@ -3,9 +3,9 @@
  * backing off, unschedulable, gated or in flight.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { zeroPad } from '#base/time/time'
 import { objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface SchedulingQueue {
   readonly pods: SortedMap<QueuedPod>

@@ -1,6 +1,7 @@
 /** The actions of the scheduler machine. */
+
+import { call, getMonotonicTime, respond, send } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
-import { call, getMonotonicTime, respond, send } from '#runtime/actor/contract'
 import { handleBindingResult, reserveSelectedNode, startBindingCycle } from '../binding/reserve.ts'
 import { hasNodeObject } from '../cache/node-info.ts'
 import { toPodInfo } from '../cache/pod-info.ts'

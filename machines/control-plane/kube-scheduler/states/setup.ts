@@ -1,8 +1,8 @@
 /** The XState setup of the scheduler machine: its delays, guards and actions. */
 import { setup } from 'xstate'
+import { getMonotonicTime, periodic, withCreateStateConfig } from '#actor-model/contract'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
-import { getMonotonicTime, periodic, withCreateStateConfig } from '#runtime/actor/contract'
 import { numFeasibleNodesToFind } from '../framework/sampling.ts'
 import { getNextUnschedulableFlushTime } from '../queue/queue.ts'
 import { reserveRateLimitToken } from '../rate-limiter.ts'

@@ -3,10 +3,10 @@
  * so it is cached separately from the pod counts.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { isEmptyLabelSelector, matchesLabelSelector, NO_LABELS } from '#api/selectors/selector'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import type { SchedulerSnapshot } from '../cache/cache.ts'
 import type { ExistingNodeInfo } from '../cache/node-info.ts'
 import type { PodInfo } from '../cache/pod-info.ts'

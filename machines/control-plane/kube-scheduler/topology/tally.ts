@@ -4,10 +4,10 @@
  * directly.
  */
 
+import { MemoizedTreeFold, type SortedMap } from '#actor-model/base/sorted-map'
 import { MemoCache } from '#base/collections/memoize'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Node } from '#protocol/objects'
-import { MemoizedTreeFold, type SortedMap } from '#runtime/base/sorted-map'
 
 /** Counts by topology pair. An entry remains even if its count returns to 0. */
 export type TopologyCounts = ReadonlyMap<string, number>

@@ -1,7 +1,19 @@
 /** containerd's container lifecycle: CRI create, start, stop and remove, and events from container processes. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import {
+  type ActionResult,
+  type Effect,
+  type EventDeliveryMetadata,
+  monitor,
+  send,
+  setTimer,
+  spawnProcess,
+} from '#actor-model/contract'
 import { parseImageName } from '#api/meta/image-name'
 import { parseQuantityValue } from '#api/meta/quantity'
+import { createContainerFileSystem, resolveContainerProgram } from '#machines/container/program'
+import { exceedsMemoryLimit } from '#machines/container/usage'
 import type {
   ContainerEvent,
   CreateContainer,
@@ -12,18 +24,6 @@ import type {
 } from '#protocol/cri'
 import { kubeletActor } from '#protocol/kubelet'
 import type { ContainerInput, VolumeFile } from '#protocol/workload'
-import {
-  type ActionResult,
-  type Effect,
-  type EventDeliveryMetadata,
-  monitor,
-  send,
-  setTimer,
-  spawnProcess,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
-import { createContainerFileSystem, resolveContainerProgram } from '../../workload/program.ts'
-import { exceedsMemoryLimit } from '../../workload/usage.ts'
 import { findImage } from '../images.ts'
 import { RUNTIME_PROFILES, resolveShortImageName } from '../profiles.ts'
 import {

@@ -1,8 +1,6 @@
 /** containerd's in-memory state and its helpers for responding to CRI calls. */
 
-import type { ContainerRuntimeName } from '#protocol/container-runtimes'
-import type { ContainerEvent, CriErrorResponse, CriEvents, CriReply, CriResponse } from '#protocol/cri'
-import { containerActor, type ImageProfile, type LogResponse, podSandboxActor } from '#protocol/workload'
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type Address,
   type CallId,
@@ -10,8 +8,10 @@ import {
   type EventDeliveryMetadata,
   pushToStream,
   respond,
-} from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import type { ContainerRuntimeName } from '#protocol/container-runtimes'
+import type { ContainerEvent, CriErrorResponse, CriEvents, CriReply, CriResponse } from '#protocol/cri'
+import { containerActor, type ImageProfile, type LogResponse, podSandboxActor } from '#protocol/workload'
 import type { ContainerdRecords } from './records.ts'
 
 export interface CriCaller<Response = CriResponse | CriErrorResponse> {

@@ -3,8 +3,8 @@
  * it.
  */
 import { setup } from 'xstate'
+import { createActionHelpers, defineActor, initialContext, type Recipient, send } from '#actor-model/contract'
 import type { ImagePullOutcome } from '#protocol/workload'
-import { createActionHelpers, defineActor, initialContext, type Recipient, send } from '#runtime/actor/contract'
 import { REGISTRY_RESPONSE_MS } from './timings.ts'
 
 /** Input of the `image-pull` machine. */

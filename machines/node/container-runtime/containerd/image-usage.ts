@@ -1,8 +1,9 @@
 /** The disk space that images take. Only declared sizes count, because a guess must not fail a pull or evict a pod. */
+
+import { type Effect, send } from '#actor-model/contract'
+import { resolveUserProfile } from '#machines/container/behaviour'
 import { evictionManagerActor } from '#protocol/kubelet'
 import type { ImageUsage } from '#protocol/node-pressure'
-import { type Effect, send } from '#runtime/actor/contract'
-import { resolveUserProfile } from '../../workload/behaviour.ts'
 import type { ContainerdContext } from './context.ts'
 
 function listImageUsage({ images, behaviours }: ContainerdContext): ImageUsage[] {

@@ -2,11 +2,12 @@
  * Checks and creates the paths that a container mounts. A real kubelet does this (`makeMounts`, and `checkType` in
  * pkg/volume/hostpath), but here the runtime holds the node's files.
  */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { createTextFile, DIRECTORY_ENTRY, UNKNOWN_CONTENT_KEY, VOLUME_ROOT } from '#machines/container/files'
+import { isNodeSystemPath } from '#machines/container/program'
 import type { CriErrorResponse, Mount } from '#protocol/cri'
 import type { VolumeChanged, VolumeFile } from '#protocol/workload'
-import { SortedMap } from '#runtime/base/sorted-map'
-import { createTextFile, DIRECTORY_ENTRY, UNKNOWN_CONTENT_KEY, VOLUME_ROOT } from '../../workload/files.ts'
-import { isNodeSystemPath } from '../../workload/program.ts'
 
 type Files = SortedMap<VolumeFile>
 const NO_FILES: Files = SortedMap.of()

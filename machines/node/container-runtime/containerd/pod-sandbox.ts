@@ -3,8 +3,6 @@
  * survives a containerd restart.
  */
 import { setup } from 'xstate'
-import { nodeNetworkActor } from '#protocol/cni'
-import type { PodSandboxInput, PodSandboxProtocol, SandboxReady } from '#protocol/workload'
 import {
   createActionHelpers,
   deriveRandom,
@@ -13,7 +11,9 @@ import {
   type ProtocolEvent,
   respond,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { nodeNetworkActor } from '#protocol/cni'
+import type { PodSandboxInput, PodSandboxProtocol, SandboxReady } from '#protocol/workload'
 import { SANDBOX_SETUP_JITTER_MS, SANDBOX_SETUP_MS, SANDBOX_STOP_MS } from './timings.ts'
 
 interface PodSandboxContext extends PodSandboxInput {

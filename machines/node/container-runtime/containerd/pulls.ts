@@ -1,9 +1,9 @@
 /** containerd's image service: pulling and removing images. */
 
+import { type ActionResult, type EventDeliveryMetadata, spawn } from '#actor-model/contract'
 import { parseImageName } from '#api/meta/image-name'
+import { resolveImageBehaviour } from '#machines/container/behaviour'
 import type { Image, PullImage, RemoveImage } from '#protocol/cri'
-import { type ActionResult, type EventDeliveryMetadata, spawn } from '#runtime/actor/contract'
-import { resolveImageBehaviour } from '../../workload/behaviour.ts'
 import { findImage, getImagePullDurationMs, getSimulatedImage } from '../images.ts'
 import { RUNTIME_PROFILES, resolveShortImageName } from '../profiles.ts'
 import {

@@ -1,5 +1,13 @@
 /** Requests that containerd serves from its records or forwards to a container. */
 
+import {
+  type ActionResult,
+  call,
+  type Effect,
+  type EventDeliveryMetadata,
+  type RequestDelivery,
+  respond,
+} from '#actor-model/contract'
 import type {
   CriErrorResponse,
   CriResponse,
@@ -10,14 +18,6 @@ import type {
 } from '#protocol/cri'
 import type { PodLookupRequest, PodLookupResponse } from '#protocol/network'
 import type { ContainerExecRequest, ContainerTerminalInput, LogRequest, LogResponse } from '#protocol/workload'
-import {
-  type ActionResult,
-  call,
-  type Effect,
-  type EventDeliveryMetadata,
-  type RequestDelivery,
-  respond,
-} from '#runtime/actor/contract'
 import { findImage } from '../images.ts'
 import { RUNTIME_PROFILES, resolveShortImageName } from '../profiles.ts'
 import { formatContainerNotFoundError } from './containers.ts'

@@ -3,6 +3,8 @@
  * container.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { deriveRandom, type Effect, writeDiskDurably } from '#actor-model/contract'
 import type { ContainerRuntimeName } from '#protocol/container-runtimes'
 import type {
   ContainerConfig,
@@ -13,8 +15,6 @@ import type {
   PodSandboxStatus,
 } from '#protocol/cri'
 import type { ContainerExitStatus, VolumeFile } from '#protocol/workload'
-import { deriveRandom, type Effect, writeDiskDurably } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { type CniAttachments, EMPTY_CNI_ATTACHMENTS } from '../../cni/bridge.ts'
 import { RUNTIME_PROFILES } from '../profiles.ts'
 

@@ -1,16 +1,9 @@
 /** Recovery after a containerd restart: the on-disk records are checked against the live containers and sandboxes. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { type ActionResult, call, type Effect, type EventDeliveryMetadata, monitor, send } from '#actor-model/contract'
 import { type ContainerdInput, parseRuntimeName } from '#protocol/container-runtimes'
 import { type ContainerInspectResponse, DAEMON_SHUTDOWN_GRACE_MS } from '#protocol/workload'
-import {
-  type ActionResult,
-  call,
-  type Effect,
-  type EventDeliveryMetadata,
-  monitor,
-  send,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { RUNTIME_PROFILES } from '../profiles.ts'
 import { handleContainerExit, handleContainerLost } from './containers.ts'
 import { type ContainerdContext, getContainerAddress, getSandboxAddress, type PendingCriCaller } from './context.ts'

@@ -1,13 +1,13 @@
 /** The files that containers write to volumes. The runtime stands in for the node's file system. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { type Address, atOnce, type Effect, send } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { isVolumePath, VOLUME_ROOT } from '#machines/container/files'
+import { isNodeSystemPath } from '#machines/container/program'
 import type { ContainerConfig, Mount } from '#protocol/cri'
 import { applyVolumeChanges, listVolumeChanges, sendVolumeChange } from '#protocol/volume-changes'
 import type { VolumeChanged, VolumeFile, VolumeShared } from '#protocol/workload'
-import { type Address, atOnce, type Effect, send } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
-import { isVolumePath, VOLUME_ROOT } from '../../workload/files.ts'
-import { isNodeSystemPath } from '../../workload/program.ts'
 import { type ContainerdContext, getContainerAddress } from './context.ts'
 import { findMountFailure, listCreatedPaths } from './mount-sources.ts'
 import { type ContainerRecord, persistVolumeFiles } from './records.ts'

@@ -1,11 +1,12 @@
 /** A pod's own limits on local storage (`localStorageEviction` in pkg/kubelet/eviction). */
+
+import type { Effect } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { getContainerManifestSource } from '#api/assumptions/origin'
 import { parseQuantityValue } from '#api/meta/quantity'
 import { type Features, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { core, Pod } from '#protocol/objects'
-import type { Effect } from '#runtime/actor/contract'
 import { computePodResourceUsage } from '../node/admission.ts'
 import { isSidecar } from '../pod/runtime-state.ts'
 import { formatBytes, getPodUsageBytes, getVolumeBytes, isTmpfsVolume, type MeasuredPod } from './stats.ts'

@@ -1,9 +1,9 @@
 /** What the eviction manager and the shutdown manager share. */
 
+import { type Effect, send } from '#actor-model/contract'
 import { podWorkerActor } from '#protocol/kubelet'
 import type { KillPodRequest } from '#protocol/node-pressure'
 import { objectKey, type Pod } from '#protocol/objects'
-import { type Effect, send } from '#runtime/actor/contract'
 
 const SYSTEM_CRITICAL_PRIORITY = 2_000_000_000
 

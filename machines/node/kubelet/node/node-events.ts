@@ -1,8 +1,8 @@
 /** Events about the Node. Their object reference uses the node name as its UID. */
 
+import { send } from '#actor-model/contract'
 import type { EventRecorderAddress } from '#protocol/cache'
 import type { ObjectReference } from '#protocol/objects'
-import { send } from '#runtime/actor/contract'
 
 const toNodeReference = (name: string): ObjectReference => ({ apiVersion: 'v1', kind: 'Node', name, uid: name })
 

@@ -3,7 +3,7 @@
  * `wait.JitterUntil`), starting at registration. Ticks with nothing to do are skipped, and their times are computed on
  * demand.
  */
-import { deriveRandom } from '#runtime/actor/contract'
+import { deriveRandom } from '#actor-model/contract'
 
 export interface NodeStatusTick {
   readonly number: number

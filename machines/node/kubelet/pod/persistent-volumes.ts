@@ -1,8 +1,9 @@
 /** The pod worker's side of the volume manager. */
+
+import { type ActionResult, type Address, type Effect, send, spawn } from '#actor-model/contract'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
 import type { VolumeSource } from '#protocol/cri/containers'
-import { type ActionResult, type Address, type Effect, send, spawn } from '#runtime/actor/contract'
 import { podVolumeActor } from '../volume-manager/pod-volume.ts'
 import { listManagedVolumes, toHostPathSource } from '../volume-manager/volumes.ts'
 import type { PodWorkerContext } from './worker.ts'

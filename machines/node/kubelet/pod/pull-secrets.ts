@@ -1,8 +1,9 @@
 /** Finds the credentials for an image in a pod's pull secrets (pkg/credentialprovider/keyring.go). */
+
+import { tryCall } from '#actor-model/base/try-call'
 import { parseImageName } from '#api/meta/image-name'
 import { matchesWildcard } from '#base/wildcard'
 import type { Pod, Secret } from '#protocol/objects'
-import { tryCall } from '#runtime/base/try-call'
 import { type ConfigMapsAndSecrets, getConfigMapOrSecretData, getImagePullSecretKeys } from './references.ts'
 
 export function hasPullCredentials(pod: Pod, objects: ConfigMapsAndSecrets, image: string): boolean {

@@ -1,9 +1,10 @@
 /** Applies a pod's allocated resources to its running containers (`computePodResizeAction`, `doPodResizeAction`). */
+
+import { type Effect, send } from '#actor-model/contract'
 import { RESIZE_IN_PROGRESS } from '#api/scheduling/pod-resize'
 import { deepEqual } from '#base/collections/equality'
 import { type PodRuntimeState, podResizeActor } from '#protocol/kubelet'
 import { objectKey, type Pod } from '#protocol/objects'
-import { type Effect, send } from '#runtime/actor/contract'
 import { toCriResources } from './container-config.ts'
 import type { ContainerToUpdate } from './pod-actions.ts'
 import { findLatestContainer, getInitAndRegularContainers } from './runtime-state.ts'

@@ -1,9 +1,9 @@
 /** The XState setup of the pod worker: types, delays, guards and actions. */
 
 import { setup } from 'xstate'
+import { getMonotonicTime, withCreateStateConfig } from '#actor-model/contract'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import { type PodWorkerInput, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
-import { getMonotonicTime, withCreateStateConfig } from '#runtime/actor/contract'
 import { getPostStartHook } from './start-container.ts'
 import { podWorkerActions } from './states/actions.ts'
 import { delay, type PodWorkerEvent } from './states/events.ts'

@@ -1,5 +1,6 @@
 /** The steps of a pod sync other than starting containers (`SyncPod` in kubelet.go and kuberuntime_manager.go). */
 
+import { type ActionResult, type Address, call, deriveRandom, type Effect, send, spawn } from '#actor-model/contract'
 import { listUsedVolumes } from '#api/storage/used-volumes'
 import type { Features } from '#api/versions/features'
 import { isEnabled } from '#api/versions/features'
@@ -17,7 +18,6 @@ import {
   probeWorkerActor,
 } from '#protocol/kubelet'
 import { type core, isTerminating } from '#protocol/objects'
-import { type ActionResult, type Address, call, deriveRandom, type Effect, send, spawn } from '#runtime/actor/contract'
 import { needsImmediateReadinessProbe, parseContainerId } from '../status/container-statuses.ts'
 import { applyProbeResultToPodStatus, markSandboxReady } from '../status/pod-status.ts'
 import { getDelayToKubeletTickAtOrAfterMs } from '../ticks.ts'

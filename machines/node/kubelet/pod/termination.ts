@@ -1,7 +1,5 @@
 /** The steps of pod termination (`SyncTerminatingPod` and `SyncTerminatedPod` in kubelet.go). */
 
-import type { ContainerStatus } from '#protocol/cri'
-import { type PodStopped, type PodTerminated, probeWorkerActor } from '#protocol/kubelet'
 import {
   type ActionResult,
   type Address,
@@ -10,7 +8,9 @@ import {
   type HostClock,
   send,
   stop,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { ContainerStatus } from '#protocol/cri'
+import { type PodStopped, type PodTerminated, probeWorkerActor } from '#protocol/kubelet'
 import { buildTerminatedPodStatus } from '../status/pod-status.ts'
 import { getInitAndRegularContainers, mergePodRuntimeState } from './runtime-state.ts'
 import { callContainerRuntime, PROBE_KINDS } from './sync-pod.ts'

@@ -1,5 +1,6 @@
 /** The pod worker's context, and helpers shared by all of its states. */
 
+import { type Effect, type EventDeliveryMetadata, send } from '#actor-model/contract'
 import { observePodGeneration } from '#api/meta/conditions'
 import { isResizeCondition } from '#api/scheduling/pod-resize'
 import { type Features, getFeatures, isEnabled } from '#api/versions/features'
@@ -19,7 +20,6 @@ import type {
   SetPodStatusRequest,
 } from '#protocol/kubelet'
 import { type core, isTerminating, objectKey, type Pod, toObjectReference } from '#protocol/objects'
-import { type Effect, type EventDeliveryMetadata, send } from '#runtime/actor/contract'
 import { keepsStatusAfterRestart } from '../probe/kubelet-restart.ts'
 import type { ContainerStartErrors, ProbeResults } from '../status/container-statuses.ts'
 import { isPodPhaseTerminal } from '../status/phase.ts'

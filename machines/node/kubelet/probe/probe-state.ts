@@ -1,8 +1,9 @@
 /** Probe timing and result thresholds (`doProbe` in pkg/kubelet/prober/worker.go). */
+
+import { getMonotonicTime, type HostClock } from '#actor-model/contract'
 import { parseTime } from '#base/time/time'
 import type { ProbeKind, ProbeResult, ProbeWorkerInput } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
-import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import { parseContainerId } from '../status/container-statuses.ts'
 import { getProbePeriodMs } from './prober.ts'
 

@@ -1,12 +1,12 @@
 /** Builds probe requests and evaluates their responses (pkg/kubelet/prober/prober.go, pkg/probe). */
 
+import { type ActorAddress, call, type Effect } from '#actor-model/contract'
 import { formatDuration } from '#base/time/duration'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriRequest, CriResponse, ExecResult, ProbeRequest, ProbeResponse } from '#protocol/cri'
 import { type ProbeKind, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import type { ContainerProtocol } from '#protocol/workload'
-import { type ActorAddress, call, type Effect } from '#runtime/actor/contract'
 import { createExpansionBudget, ExpansionLimitError, expandEnvReferences } from '../pod/environment.ts'
 import { resolveContainerPort, toHttpRequestFields, withLeadingSlash } from '../pod/start-container.ts'
 import { formatGrpcError } from '../pod/sync-pod.ts'

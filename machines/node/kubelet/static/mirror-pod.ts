@@ -1,6 +1,15 @@
 /** Keeps the mirror of one static pod in the API (`tryReconcileMirrorPods` in kubelet.go; pod/mirror_client.go). */
 import { setup } from 'xstate'
 import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  type ProtocolEvent,
+} from '#actor-model/contract'
+import {
   buildCreateRequest,
   buildDeleteRequest,
   buildGetRequest,
@@ -12,15 +21,6 @@ import type { ApiResponse } from '#protocol/api'
 import type { KubeletDependencies } from '#protocol/kubelet'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { getMirroredUid, MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  createActionHelpers,
-  defineActor,
-  initialContext,
-  type ProtocolEvent,
-} from '#runtime/actor/contract'
 
 interface PodPair {
   readonly pod: Pod | undefined

@@ -1,9 +1,6 @@
 /** Feeds the manifest directory to the pod manager, and keeps mirror pods away from it (pkg/kubelet/config/file.go). */
-import { formatRfc3339 } from '#base/time/time'
-import type { CacheDelta } from '#protocol/cache'
-import type { KubeletDependencies } from '#protocol/kubelet'
-import { type Node, objectKey, type Pod } from '#protocol/objects'
-import { getMirroredUid, type StaticPodManifestChanged } from '#protocol/static-pods'
+
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   deriveRandom,
   type Effect,
@@ -14,8 +11,12 @@ import {
   stop,
   syncDisk,
   writeDisk,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { formatRfc3339 } from '#base/time/time'
+import type { CacheDelta } from '#protocol/cache'
+import type { KubeletDependencies } from '#protocol/kubelet'
+import { type Node, objectKey, type Pod } from '#protocol/objects'
+import { getMirroredUid, type StaticPodManifestChanged } from '#protocol/static-pods'
 import { handlePodDeltas } from '../pod-manager.ts'
 import type { PodManagerState } from '../pod-manager-state.ts'
 import { mirrorPodActor } from './mirror-pod.ts'

@@ -2,8 +2,9 @@
  * Lets a restarted kubelet release the mounts of its predecessor, also for pods that it never syncs because they are
  * terminating or gone (pkg/kubelet/volumemanager/reconciler/reconstruct.go). The records stand for /var/lib/kubelet/pods.
  */
-import { type ActorAddress, type Address, type Effect, send, writeDiskDurably } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import { type ActorAddress, type Address, type Effect, send, writeDiskDurably } from '#actor-model/contract'
 import type { RemoteFilesystemProtocol } from './remote-filesystem.ts'
 
 /** One pod volume's use of a remote file system. */

@@ -4,11 +4,7 @@
  */
 
 import { setup } from 'xstate'
-import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import type { RuntimeAddress } from '#protocol/container-runtimes'
-import { STORAGE_ADDRESS, type StorageUpdated } from '#protocol/storage'
-import { applyVolumeChanges, sendVolumeChange, toFullList } from '#protocol/volume-changes'
-import type { VolumeChanged, VolumeFile, VolumeShared } from '#protocol/workload'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type ActionResult,
   type Address,
@@ -26,8 +22,12 @@ import {
   type StreamEndedEvent,
   send,
   setTimer,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
+import { STORAGE_ADDRESS, type StorageUpdated } from '#protocol/storage'
+import { applyVolumeChanges, sendVolumeChange, toFullList } from '#protocol/volume-changes'
+import type { VolumeChanged, VolumeFile, VolumeShared } from '#protocol/workload'
 
 export interface RemoteFilesystemInput {
   /** The `VolumeSource.id`. */

@@ -1,6 +1,6 @@
 /** The part of the registry in `features.ts` that concerns the API server and its extensions. */
 
-import type { SimulationGap } from '#runtime/actor/contract'
+import type { SimulationGap } from '#actor-model/contract'
 
 export const API_SERVER_GAPS = {
   'admission-webhook': {

@@ -1,7 +1,7 @@
 /** Assumptions: the places where a result rests on assumed behaviour or on a feature that is not modelled. */
 
+import type { Assumption, GapOccurrence, RecordDiagnosticNoteEffect } from '#actor-model/contract'
 import type { ApiObject } from '#protocol/objects'
-import type { Assumption, GapOccurrence, RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 import type { SimulationGapId } from './features.ts'
 
 /** One use of a registered feature. */

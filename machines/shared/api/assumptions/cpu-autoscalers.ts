@@ -1,7 +1,7 @@
 /** Notes which workloads scale on CPU, because the assumption `request-cpu` matters only for those. */
 
+import type { RecordDiagnosticNoteEffect } from '#actor-model/contract'
 import type { ApiObject, HorizontalPodAutoscaler } from '#protocol/objects'
-import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 import { formatObjectId } from './assumption.ts'
 
 /** The keys of these notes are workload IDs, such as `Deployment/default/web`. */

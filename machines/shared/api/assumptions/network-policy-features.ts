@@ -1,5 +1,5 @@
 /** The entries of the feature registry that concern NetworkPolicies. */
-import type { SimulationGap } from '#runtime/actor/contract'
+import type { SimulationGap } from '#actor-model/contract'
 
 export const NETWORK_POLICY_GAPS = {
   'network-policy': {

@@ -1,9 +1,9 @@
 /** Traces pods back to the manifest that the user wrote, so that a thousand replicas yield one assumption. */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { parseTime } from '#base/time/time'
 import type { ContainerManifestSource } from '#protocol/cri'
 import type { ApiObject, core, OwnerReference, Pod, Service } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { formatObjectId } from './assumption.ts'
 
 /** The path of the pod spec in each built-in workload kind. */

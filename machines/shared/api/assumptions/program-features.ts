@@ -1,6 +1,6 @@
 /** The part of the registry in `features.ts` that concerns the user's Node.js programs. */
 
-import type { SimulationGap } from '#runtime/actor/contract'
+import type { SimulationGap } from '#actor-model/contract'
 
 export const PROGRAM_GAPS = {
   'program-entry': {

@@ -1,6 +1,6 @@
 /** The part of the registry in `features.ts` that concerns how components react to faults. */
 
-import type { SimulationGap } from '#runtime/actor/contract'
+import type { SimulationGap } from '#actor-model/contract'
 
 export const RECOVERY_GAPS = {
   'replaced-pod': {

@@ -4,7 +4,7 @@ import { hmac } from '@noble/hashes/hmac.js'
 import { sha256 } from '@noble/hashes/sha2.js'
 import { utf8ToBytes } from '@noble/hashes/utils.js'
 import { base64urlnopad } from '@scure/base'
-import { tryCall } from '#runtime/base/try-call'
+import { tryCall } from '#actor-model/base/try-call'
 
 export type JwtClaims = Readonly<Record<string, unknown>>
 

@@ -2,11 +2,11 @@
 
 import type { AsnType, BaseStringBlock, ObjectIdentifier } from 'asn1js'
 import { fromBER } from 'asn1js'
+import { tryCall } from '#actor-model/base/try-call'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { decodeBase64 } from '#base/encoding/base64'
 import { parseTime } from '#base/time/time'
 import type { ApiObject, certificates } from '#protocol/objects'
-import { tryCall } from '#runtime/base/try-call'
 
 export const SIGNING_REQUESTS = 'certificatesigningrequests.certificates.k8s.io'
 export type SigningRequest = ApiObject & Pick<certificates.CertificateSigningRequest, 'spec' | 'status'>

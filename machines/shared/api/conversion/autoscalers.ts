@@ -2,8 +2,9 @@
  * HorizontalPodAutoscalers are stored as autoscaling/v2. Fields that v1 lacks are carried in annotations, so that a v1
  * read-modify-write loses nothing (pkg/apis/autoscaling/v1/conversion.go).
  */
+
+import { tryCall } from '#actor-model/base/try-call'
 import type { ApiObject } from '#protocol/objects'
-import { tryCall } from '#runtime/base/try-call'
 import { decodeHpaAnnotation } from './autoscaler-annotations.ts'
 import {
   fromHpaBehaviorAnnotation,

@@ -1,8 +1,8 @@
 /** The `orrery.dev/behaviour` annotation. `docs/reference/container-behaviour.md` describes its keys. */
 import * as v from 'valibot'
+import { isDuration } from '#actor-model/contract'
 import { hasCredentials } from '#base/credentials'
 import type { ContainerServedPort, ImageProfile } from '#protocol/workload'
-import { isDuration } from '#runtime/actor/contract'
 import { IMAGE_BEHAVIOUR_CURES, type ImageBehaviour, imageBehaviourSchema } from './image-behaviour.ts'
 import { type Dependency, toImageProfile } from './image-profile.ts'
 import { parseQuantity } from './quantity.ts'

@@ -1,6 +1,7 @@
 /** Selects the default among classes, such as StorageClasses and IngressClasses. */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import type { ApiObject } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 
 /** Returns the newest class for which one of the annotations is `true`, breaking ties by name. */
 export function findDefaultClass<T extends ApiObject>(

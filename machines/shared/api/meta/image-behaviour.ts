@@ -4,6 +4,8 @@
  */
 
 import * as v from 'valibot'
+import { toMilliseconds } from '#actor-model/contract'
+import { wideDurationSchema as durationSchema } from '#actor-model/options/parse'
 import { parseServiceUrl, splitServiceUrl } from '#base/net/service-url'
 import {
   booleanSchema,
@@ -22,8 +24,6 @@ import type { ApiObject } from '#protocol/objects'
 import type { ProgramReference } from '#protocol/program'
 import { toProgramReference } from '#protocol/program-registry'
 import { DEPENDENCY_VARIABLE, IMAGE_PULL_OUTCOMES } from '#protocol/workload'
-import { toMilliseconds } from '#runtime/actor/contract'
-import { wideDurationSchema as durationSchema } from '#runtime/base/options/parse'
 import { cpuSchema, sizeSchema } from './quantity-schema.ts'
 
 const exitCodeSchema = wholeNumber(0, 255)

@@ -1,8 +1,8 @@
 /** Converts what a user says about an image to the milliseconds and bytes of the simulation. */
 
+import { toMilliseconds } from '#actor-model/contract'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { ASSUMED_RUN_MS, type ContainerDependency, type ImageProfile } from '#protocol/workload'
-import { toMilliseconds } from '#runtime/actor/contract'
 import type { ImageBehaviour } from './image-behaviour.ts'
 import { parseMilliValue, parseQuantityValue } from './quantity.ts'
 

@@ -1,5 +1,5 @@
 /** Generates name suffixes, UIDs and name-safe hashes as Kubernetes does. */
-import { deriveRandom } from '#runtime/actor/contract'
+import { deriveRandom } from '#actor-model/contract'
 
 /**
  * The alphabet omits vowels and digits that resemble them, so that names cannot spell words

@@ -1,7 +1,8 @@
 /** Remembers the outcome of Jobs and standalone Pods that the control plane deletes, so that verdicts include them. */
+
+import type { RecordDiagnosticNoteEffect } from '#actor-model/contract'
 import { parseTime } from '#base/time/time'
 import type { ApiObject, Job, Pod } from '#protocol/objects'
-import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 
 /** Each outcome has its own topic, so that many successes cannot crowd out a failure. */
 export const REMOVAL_TOPICS = {

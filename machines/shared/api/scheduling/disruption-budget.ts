@@ -3,9 +3,9 @@
  * DisruptionAllowed condition (k8s.io/component-helpers/apps/poddisruptionbudget).
  */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject, meta, Pod, PodDisruptionBudget, policy } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { findStatusCondition } from '../meta/conditions.ts'
 import { matchesLabelSelector } from '../selectors/selector.ts'
 

@@ -3,8 +3,8 @@
  * k8s.io/kubernetes/pkg/volume/util).
  */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import type { ApiObject } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { findDefaultClass } from '../meta/default-class.ts'
 
 const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class'

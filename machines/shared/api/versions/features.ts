@@ -1,8 +1,8 @@
 /** Answers whether a cluster has a feature. Behaviour asks for a gate, never for a version. */
 
+import type { EventDeliveryMetadata } from '#actor-model/contract'
 import { compareKeys } from '#base/collections/compare'
 import { getOwnProperty } from '#base/collections/own-property'
-import type { EventDeliveryMetadata } from '#runtime/actor/contract'
 import { FEATURE_GATES, type FeatureGateSpec } from './gate-table.ts'
 import {
   DEFAULT_KUBERNETES_VERSION,

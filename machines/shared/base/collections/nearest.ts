@@ -1,1 +1,1 @@
-export { findNearestName } from '#runtime/actor/contract'
+export { findNearestName } from '#actor-model/contract'

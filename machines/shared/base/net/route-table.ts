@@ -1,5 +1,5 @@
 /** Longest-prefix matching over the routes of several owners. */
-import type { SortedMap } from '#runtime/base/sorted-map'
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { memoizeByIdentity } from '../collections/memoize-by-identity.ts'
 import { parseCidr, parseIpv4 } from './ipv4.ts'
 

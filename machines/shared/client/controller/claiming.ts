@@ -1,9 +1,9 @@
 /** The subchart in which a controller adopts and releases its dependents, and its guards. See `ref-manager.ts`. */
 
 import type { EventObject } from 'xstate'
+import { createActionHelpers } from '#actor-model/contract'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { createActionHelpers } from '#runtime/actor/contract'
 import { canAdopt, isOwnershipPatchDone, type OwnershipChange } from './ref-manager.ts'
 
 export interface ClaimingContext {

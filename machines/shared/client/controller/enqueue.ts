@@ -1,7 +1,6 @@
 /** Enqueues the keys affected by cache changes and dispatches them to object actors. */
 
-import { type CacheDelta, type ObjectReconcilerInput, objectReconcilerActor } from '#protocol/cache'
-import type { ResourceName } from '#protocol/objects'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type Address,
   cancelTimer,
@@ -12,8 +11,9 @@ import {
   send,
   setTimer,
   spawn,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { type CacheDelta, type ObjectReconcilerInput, objectReconcilerActor } from '#protocol/cache'
+import type { ResourceName } from '#protocol/objects'
 import {
   addWorkQueueKey,
   addWorkQueueKeyAfter,

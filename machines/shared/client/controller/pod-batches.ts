@@ -1,7 +1,7 @@
 /** The state in which a controller creates pods, and its guards. The responses are handled in `pod-control.ts`. */
 
 import type { EventObject } from 'xstate'
-import { createActionHelpers } from '#runtime/actor/contract'
+import { createActionHelpers } from '#actor-model/contract'
 import type { PodBatchState } from './pod-control.ts'
 
 /** Returns the guards of {@link createCreatingPodsState}. */

@@ -2,10 +2,11 @@
  * Handles the responses to a sync's pod creations and deletions: updates expectations, records the first error and
  * records Events (`RealPodControl` in k8s.io/kubernetes/pkg/controller).
  */
+
+import type { SendEffect } from '#actor-model/contract'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { SendEffect } from '#runtime/actor/contract'
 import { isNamespaceTerminatingError } from '../requests.ts'
 import { type ControllerExpectations, expectCreation } from './expectations.ts'
 import { recordEvent } from './sync.ts'

@@ -3,8 +3,6 @@
  * has many branches defines its own statechart instead, as the Deployment controller does.
  */
 import { setup } from 'xstate'
-import type { ApiRequest, ApiResponse } from '#protocol/api'
-import type { InformerCaches, ObjectReconcilerInput, RecordEventMessage, SyncRequested } from '#protocol/cache'
 import {
   type CallLostEvent,
   call,
@@ -12,7 +10,9 @@ import {
   createActionHelpers,
   initialContext,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
+import type { InformerCaches, ObjectReconcilerInput, RecordEventMessage, SyncRequested } from '#protocol/cache'
 import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '../requests.ts'
 import { finishSync } from './sync.ts'
 

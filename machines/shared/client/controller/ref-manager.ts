@@ -3,8 +3,8 @@
  * (k8s.io/kubernetes/pkg/controller/controller_ref_manager.go).
  */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import type { ApiObject } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { newControllerRef } from './owner-references.ts'
 
 export interface OwnershipChange<T extends ApiObject = ApiObject> {

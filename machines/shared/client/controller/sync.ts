@@ -1,8 +1,8 @@
 /** Messages from an object actor to its controller and its event recorder. */
 
+import { type SendEffect, send } from '#actor-model/contract'
 import type { ObjectReconcilerInput, RecordEventMessage, SyncFinished } from '#protocol/cache'
 import { type ApiObject, toObjectReference } from '#protocol/objects'
-import { type SendEffect, send } from '#runtime/actor/contract'
 
 /**
  * Returns the effect that reports a sync's outcome. Send exactly one per `sync.requested`.

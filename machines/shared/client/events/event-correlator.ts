@@ -3,9 +3,9 @@
  * aggregates similar Events, counts duplicates, and rate-limits per object and Event type.
  */
 
+import { getMonotonicTime, type HostClock } from '#actor-model/contract'
 import type { RecordEventMessage } from '#protocol/cache'
 import { STATUS_CONFIG_MAP } from '#protocol/cluster-autoscaler'
-import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import { type ApproximateLruCache, createLruCache, getLruEntry, setLruEntry } from '../util/lru-cache.ts'
 import { createTokenBucket, type RateLimit, type TokenBucket, tryTakeToken } from '../util/token-bucket.ts'
 

@@ -3,8 +3,8 @@
  * of their message (k8s.io/client-go/tools/events/event_broadcaster.go).
  */
 
+import { getMonotonicTime, type HostClock } from '#actor-model/contract'
 import type { RecordEventMessage } from '#protocol/cache'
-import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import { getLruEntry } from '../util/lru-cache.ts'
 import {
   type CorrelatedEvent,

@@ -3,15 +3,6 @@
  * rest when it becomes leader. On losing leadership it exits with code 1 and the init system restarts it.
  */
 import { setup } from 'xstate'
-import { generateUid } from '#api/meta/names'
-import type { ApiServerAddress, UserInfo } from '#protocol/api'
-import {
-  type EventRecorderAddress,
-  type LeaderElectorInput,
-  type LeadershipGained,
-  type LeadershipLost,
-  leaderElectorActor,
-} from '#protocol/cache'
 import {
   type ActorSpec,
   type Address,
@@ -22,7 +13,16 @@ import {
   type ProtocolEvent,
   spawn,
   spawnFromSpec,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { generateUid } from '#api/meta/names'
+import type { ApiServerAddress, UserInfo } from '#protocol/api'
+import {
+  type EventRecorderAddress,
+  type LeaderElectorInput,
+  type LeadershipGained,
+  type LeadershipLost,
+  leaderElectorActor,
+} from '#protocol/cache'
 
 export interface LeaderElectedProcessInput {
   /** Name of the Lease in kube-system. */

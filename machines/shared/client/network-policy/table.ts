@@ -1,10 +1,11 @@
 /** Builds the table of a network policy agent from its informers. */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { type Effect, type SpawnEffect, stop } from '#actor-model/contract'
 import { type CustomResourceDefinition, isCrdConditionTrue } from '#api/crd/crd'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
 import { NETWORK_POLICIES, type NetworkPolicyTable, VENDOR_POLICY_RESOURCES } from '#protocol/cni'
 import type { ApiObject, Pod } from '#protocol/objects'
-import { type Effect, type SpawnEffect, stop } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { indexPodByIp } from './workload-endpoints.ts'
 
 /** A part of a table is absent until its informer has synced. */

@@ -1,7 +1,8 @@
 /** Maps IP addresses to pods. Modelled on libcalico-go/lib/backend/k8s/conversion. */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import type { CacheDelta } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 
 /** Publishes a pod's IP before the kubelet does, so that policies are in place when its first container starts. */
 export const POD_IP_ANNOTATION = 'cni.projectcalico.org/podIP'

@@ -2,7 +2,7 @@
  * Approximates client-go's 4096-entry LRU cache without bookkeeping on reads. It keeps two generations and drops the
  * old one when the young one is full.
  */
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
 
 export interface ApproximateLruCache<T> {
   readonly young: SortedMap<T>

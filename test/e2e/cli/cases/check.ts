@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { Redis } from 'ioredis'
 import { expect } from 'vitest'
-import type { Finding } from '#check/types'
-import type { Fault } from '#faults/kinds'
+import type { Fault } from '#runtime/faults/kinds'
+import type { Finding } from '#runtime/manifest-check/types'
 import { findFreePort } from '#test/support/real-etcd'
 import type { Assertion, Case } from '../case.ts'
 import {

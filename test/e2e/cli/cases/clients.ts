@@ -1,6 +1,6 @@
 /** The commands that talk to a running `orrery serve`. */
 import { expect } from 'vitest'
-import type { FaultState } from '#faults/schedule'
+import type { FaultState } from '#runtime/faults/schedule'
 import { CONFIG_MAPS } from '../../serve/client.ts'
 import type { Assertion, Case } from '../case.ts'
 import { parseJsonLines, prints } from '../fixtures.ts'

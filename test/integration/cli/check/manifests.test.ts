@@ -7,9 +7,9 @@ import type { ReportedCheck, ReportedFinding } from '#cli/check/types'
 import { checkCommand } from '#cli/commands/check'
 import { replayCommand } from '#cli/commands/replay'
 import { assertSafeOutputs } from '#cli/output/overwrite'
-import { checkManifests } from '#machines/testing'
+import { checkManifests } from '#runtime/public-api/testing'
+import { createDiagnostic } from '#runtime/testing/engine/verdict'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/support/cli'
-import { createDiagnostic } from '#testing/engine/verdict'
 
 const directory = createTempDirectory()
 const [junit, sarif] = [join(directory, 'out/junit.xml'), join(directory, 'out/findings.json')]

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
 import { whyCommand } from '#cli/commands/why'
-import { listInstances, WORK_QUEUE } from '#cluster/statecharts/generic-machines'
 import { builtInMachines as machines } from '#machines/catalogue'
-import { drawStatechart } from '#machines/diagrams'
+import { listInstances, WORK_QUEUE } from '#runtime/cluster/statecharts/generic-machines'
+import { drawStatechart } from '#runtime/public-api/diagrams'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 
 const directory = createTempDirectory()

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseMomentFlag, resolveRange } from '#cli/input/moment'
-import { createCluster } from '#cluster/create'
-import { recordTrace } from '#machines/diagrams'
+import { createCluster } from '#runtime/cluster/create'
+import { recordTrace } from '#runtime/public-api/diagrams'
 
 const cluster = createCluster({ nodes: 0 })
 const notedAtMs: number[] = []

@@ -5,8 +5,8 @@ import { replayCommand } from '#cli/commands/replay'
 import { runCommand } from '#cli/commands/run'
 import { testCommand } from '#cli/commands/test'
 import { logSimulatorAssumptions } from '#cli/output/assumptions'
-import { createCluster } from '#cluster/create'
-import { recordTrace } from '#machines/diagrams'
+import { createCluster } from '#runtime/cluster/create'
+import { recordTrace } from '#runtime/public-api/diagrams'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/support/cli'
 
 const POLICY =

@@ -6,7 +6,6 @@ import { gunzipSync } from 'node:zlib'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
 import { runCommand } from '#cli/commands/run'
-import { filterTestErrors } from '#cli/library/vitest/filter'
 import {
   filterDocument,
   filterText,
@@ -17,15 +16,16 @@ import {
 } from '#cli/output/filter'
 import { filterError } from '#cli/output/filter-error'
 import { getResultPath, saveResultFile } from '#cli/output/results'
-import { LiveSession } from '#cluster/control/live-session'
-import { createCluster } from '#cluster/create'
-import { WaitTimeoutError } from '#cluster/waits/checked-waits'
-import { SecretRedactor } from '#inspection/redaction/redact'
-import { defineController } from '#machines/index'
+import { filterTestErrors } from '#cli/public-api/vitest/filter'
 import type { ApiObject } from '#protocol/objects'
+import { LiveSession } from '#runtime/cluster/control/live-session'
+import { createCluster } from '#runtime/cluster/create'
+import { WaitTimeoutError } from '#runtime/cluster/waits/checked-waits'
+import { SecretRedactor } from '#runtime/inspection/redaction/redact'
+import { defineController } from '#runtime/public-api/index'
+import { describeAssertion } from '#runtime/testing/engine/errors'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { createSymbolicLink, expectFileMode } from '#test/support/prerequisites'
-import { describeAssertion } from '#testing/engine/errors'
 
 const directory = createTempDirectory()
 const toSecret = (stringData: object) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData })

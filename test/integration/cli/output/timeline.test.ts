@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { formatResourceTables } from '#cli/output/tables'
 import { formatTimelineEntry } from '#cli/output/timeline'
-import { createCluster } from '#cluster/create'
-import { ClusterTimeline } from '#inspection/recording/timeline'
+import { createCluster } from '#runtime/cluster/create'
+import { ClusterTimeline } from '#runtime/inspection/recording/timeline'
 
 const cluster = createCluster({ nodes: 1 })
 const printedLines: string[] = []

@@ -2,8 +2,8 @@
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { LiveClock, type LiveClockOptions } from '#cli/serve/live-clock'
-import { createCluster } from '#cluster/create'
 import { ActorSystem } from '#runtime/actor-system/actor-system'
+import { createCluster } from '#runtime/cluster/create'
 
 beforeEach(
   () =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { supplyPlaceholders } from '#cli/serve/placeholders'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 test('a pending pod gets its Secret at the second check', () => {
   const cluster = createCluster({ nodes: 1 })

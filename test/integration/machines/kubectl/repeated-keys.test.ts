@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 import { applyRepeatedKeys, RECORDING } from '#test/reference/api/repeated-keys'
 
 test('lists in which a merge key repeats are applied as by the real kubectl', () => {

@@ -1,9 +1,9 @@
 /** Runs a generated model in the engine, and compares each of its paths with the judge. */
 import { expect } from 'vitest'
-import type { Diagnostic, Verdict } from '#testing/engine/verdict'
-import { listEventKeys } from '#testing/model/path'
-import { ModelRunner, type ModelVerdict } from '#testing/model/run-model'
-import { planModelTest } from '#testing/model/test-plan'
+import type { Diagnostic, Verdict } from '#runtime/testing/engine/verdict'
+import { listEventKeys } from '#runtime/testing/model/paths/path'
+import { planModelTest } from '#runtime/testing/model/planning/test-plan'
+import { ModelRunner, type ModelVerdict } from '#runtime/testing/model/run-model'
 import { buildModel } from './build.ts'
 import type { ModelCase, Path, RunLog } from './case.ts'
 import { type Judgement, judgePath } from './judge.ts'

@@ -1,12 +1,12 @@
 /** Bugs of the runner that the generated models must expose. `vi.restoreAllMocks` removes them. */
 import { vi } from 'vitest'
-import type { Cluster } from '#cluster/cluster'
-import { listTrafficGenerators } from '#testing/engine/coverage/traffic'
-import { TestRun } from '#testing/engine/run'
-import { type EventuallyRequest, RunConditions } from '#testing/engine/run-conditions'
-import { EventuallyCondition } from '#testing/engine/waiting/eventually'
-import { PendingConditions } from '#testing/engine/waiting/pending-conditions'
-import { ModelRunner } from '#testing/model/run-model'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { listTrafficGenerators } from '#runtime/testing/engine/coverage/traffic'
+import { TestRun } from '#runtime/testing/engine/run'
+import { type EventuallyRequest, RunConditions } from '#runtime/testing/engine/run-conditions'
+import { EventuallyCondition } from '#runtime/testing/engine/waiting/eventually'
+import { PendingConditions } from '#runtime/testing/engine/waiting/pending-conditions'
+import { ModelRunner } from '#runtime/testing/model/run-model'
 
 interface PlantedBug {
   readonly name: string

@@ -1,8 +1,8 @@
 /** The names and the faults of the calls that real clients make to the stand-ins. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
-import { recordTrace } from '#inspection/recording/recorder'
-import { type Cluster, createCluster } from '#machines/index'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 import { STAND_IN_FOLDER } from './servers.ts'
 
 const images = [

@@ -1,7 +1,7 @@
 /** What the stand-ins do with the volumes of their pods. */
 import { expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster } from '#runtime/public-api/index'
 import { STAND_IN_FOLDER } from './servers.ts'
 
 async function startStandIn(image: string, mountPath: string, fields: object, scripts = {}): Promise<Cluster> {

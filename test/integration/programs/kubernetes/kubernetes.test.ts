@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { loadProgram } from '#cli/library/node'
-import { type Cluster, type ClusterOptions, createCluster, scenario } from '#machines/index'
-import { exploreFaults } from '#machines/testing'
+import { loadProgram } from '#cli/public-api/node'
+import { type Cluster, type ClusterOptions, createCluster, scenario } from '#runtime/public-api/index'
+import { exploreFaults } from '#runtime/public-api/testing'
 import { makePod } from '#test/support/make-pod'
 import { IS_SOAK } from '#test/support/soak'
 

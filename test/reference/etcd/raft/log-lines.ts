@@ -1,11 +1,11 @@
 /** Derives the lines that etcd's raft library would log for a step, from the member's state before and after it. */
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { getMemberAddress } from '#control-plane/etcd/membership/identity'
-import * as voter from '#control-plane/etcd/roles/voter'
+import { currentEventDeliveryMetadata } from '#actor-model/contract'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { getMemberAddress } from '#machines/control-plane/etcd/membership/identity'
+import * as voter from '#machines/control-plane/etcd/roles/voter'
 import type { MsgPreVote, MsgVote } from '#protocol/raft'
-import { currentEventDeliveryMetadata } from '#runtime/actor/contract'
-import { formatStateValue } from '#runtime/statechart/state-value'
+import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
 import type { MemberStepRecord } from '#test/support/etcd/test-cluster'
 
 const formatMember = (id: string): string => `<${getMemberAddress(id)}>`

@@ -1,12 +1,12 @@
 /** Replays a recorded scenario against simulated etcd members, with the same signals and requests at the same times. */
 
 import type { EventObject } from 'xstate'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { lookupLease } from '#control-plane/etcd/lease/leases'
-import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
+import { deriveRandom } from '#actor-model/contract'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { lookupLease } from '#machines/control-plane/etcd/lease/leases'
+import { toNumericMemberId } from '#machines/control-plane/etcd/membership/identity'
 import type { EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import type { AlarmReply, EtcdHealthReply, EtcdStatusReply } from '#protocol/etcd-admin'
-import { deriveRandom } from '#runtime/actor/contract'
 import { etcdResponseToJson } from '#test/support/etcd/gateway/server'
 import { EtcdTestCluster, type MemberStepRecord } from '#test/support/etcd/test-cluster'
 import { deriveRaftLogLines } from './log-lines.ts'

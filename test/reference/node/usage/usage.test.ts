@@ -1,7 +1,7 @@
 /** Compares OOM scores with those of a real kubelet, and declared usage with that of Debian's stress and stress-ng. */
 import { expect, test } from 'vitest'
-import { getContainerOomScoreAdjust } from '#node/kubelet/pod/oom-score'
-import { listUncountedUsage, parseStressCommand } from '#node/workload/stress'
+import { listUncountedUsage, parseStressCommand } from '#machines/container/stress'
+import { getContainerOomScoreAdjust } from '#machines/node/kubelet/pod/oom-score'
 import type { core, Pod } from '#protocol/objects'
 import scores from './oom-scores.json' with { type: 'json' }
 import stress from './stress.json' with { type: 'json' }

@@ -1,4 +1,4 @@
-import { deriveRandom } from '#runtime/actor/contract'
+import { deriveRandom } from '#actor-model/contract'
 
 export type Weighted<T> = readonly (readonly [weight: number, generate: () => T])[]
 

@@ -1,5 +1,5 @@
 /** ConfigMaps in volumes and in the environment. */
-import type { ScenarioContext } from '#testing/scenario/context'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
 import { configMap, deployment, IDLE, pod, shell } from '../manifests.ts'
 import { deploy, expectRollout, findContainerStatus, isRunning, listEventReasons, waitUntil } from '../steps.ts'
 import type { VerdictCase } from '../types.ts'

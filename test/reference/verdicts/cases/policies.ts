@@ -1,5 +1,5 @@
 /** Disruption budgets, quotas, limits and security contexts. */
-import type { ScenarioContext } from '#testing/scenario/context'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
 import { deployment, disruptionBudget, pod, resourceQuota, rollingUpdate } from '../manifests.ts'
 import { deploy, expectRollout, getFirstPodName, requireAvailable, SOON, updateImage } from '../steps.ts'
 import type { VerdictCase } from '../types.ts'

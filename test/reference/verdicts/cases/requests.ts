@@ -1,5 +1,5 @@
 /** Requests to a Service, and those that are lost while its pods change. */
-import type { ScenarioContext } from '#testing/scenario/context'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
 import { type ContainerFields, deployment, httpProbe, IDLE, rollingUpdate, service, shell } from '../manifests.ts'
 import { deploy, getFirstPodName, updateImage, waitUntil } from '../steps.ts'
 import type { VerdictCase } from '../types.ts'

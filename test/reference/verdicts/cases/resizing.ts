@@ -1,6 +1,6 @@
 /** In-place resizing of pods, as Kubernetes 1.34 does it. */
 import type { PodSpec, ResourceRequirements } from 'kubernetes-types/core/v1.js'
-import type { ScenarioContext } from '#testing/scenario/context'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
 import { IDLE, pod, shell, sidecar } from '../manifests.ts'
 import {
   findContainerStatus,

@@ -1,5 +1,5 @@
 /** StatefulSets, DaemonSets, Jobs and CronJobs. */
-import type { ScenarioContext } from '#testing/scenario/context'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
 import { cronJob, daemonSet, job, MISSING_IMAGE, NEW_IMAGE, OLD_IMAGE, statefulSet } from '../manifests.ts'
 import { deploy, expectCompletion, SOON, updateImage } from '../steps.ts'
 import type { VerdictCase } from '../types.ts'

@@ -1,8 +1,8 @@
 /** Sends the simulator's etcd requests to a real etcd through its JSON gateway. */
 import { Agent, request as httpRequest, type IncomingMessage } from 'node:http'
 import { createInterface } from 'node:readline'
+import { getErrorMessage } from '#actor-model/base/error-message'
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
-import { getErrorMessage } from '#runtime/base/error-message'
 import { decodeEtcdGatewayResponse, decodeWatchResponse, encodeEtcdGatewayRequest } from './client.ts'
 import type { EtcdGatewayJson } from './wire.ts'
 

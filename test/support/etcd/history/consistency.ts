@@ -1,15 +1,18 @@
 /** Checks an etcd request history: each key must be linearizable, and each watch complete and ordered. */
 
-import type { Cluster } from '#cluster/cluster'
-import { readContext } from '#cluster-core/queries/actor-context'
-import { listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { getStoreGeneration, type MvccStore } from '#control-plane/etcd/mvcc/store'
-import { getLatestKeyVersion } from '#control-plane/etcd/mvcc/versions'
-import { getLogEntries } from '#control-plane/etcd/raft/log'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { getStoreGeneration, type MvccStore } from '#machines/control-plane/etcd/mvcc/store'
+import { getLatestKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
+import { getLogEntries } from '#machines/control-plane/etcd/raft/log'
 import type { EtcdRequest, KeyRange, KeyValue } from '#protocol/etcd'
 import type { RaftMessage, RaftProposal } from '#protocol/raft'
-import { findLinearizabilityViolations, type LinearizabilityViolation } from '#runtime/simulation/explore/linearizable'
+import {
+  findLinearizabilityViolations,
+  type LinearizabilityViolation,
+} from '#runtime/actor-system/simulation/explore/linearizable'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { readContext } from '#runtime/cluster-state/queries/actor-context'
+import { listCurrentEtcdMembers } from '#runtime/cluster-state/topology/control-planes'
 import { type EtcdPerKeyOperation, splitEtcdHistoryByKey } from './key-operations.ts'
 import { EtcdHistoryRecorder } from './recorder.ts'
 import { createKeyRegisterModel } from './register.ts'

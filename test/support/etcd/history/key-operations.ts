@@ -3,8 +3,8 @@
  * valid one never fails.
  */
 
-import { toEtcdKeyBounds } from '#control-plane/etcd/mvcc/store'
-import { isKeyInBounds } from '#control-plane/etcd/mvcc/watch'
+import { toEtcdKeyBounds } from '#machines/control-plane/etcd/mvcc/store'
+import { isKeyInBounds } from '#machines/control-plane/etcd/mvcc/watch'
 import type {
   KeyRange,
   KeyValue,

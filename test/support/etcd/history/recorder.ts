@@ -4,9 +4,9 @@
  * linearizable for clients.
  */
 
-import { EMPTY_MVCC_STORE, type MvccStore } from '#control-plane/etcd/mvcc/store'
+import type { Address, Effect, PushToStreamEffect, RespondEffect } from '#actor-model/contract'
+import { EMPTY_MVCC_STORE, type MvccStore } from '#machines/control-plane/etcd/mvcc/store'
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
-import type { Address, Effect, PushToStreamEffect, RespondEffect } from '#runtime/actor/contract'
 
 export interface RecordedEtcdOperation {
   readonly request: EtcdRequest

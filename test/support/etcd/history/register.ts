@@ -3,8 +3,8 @@
  * unacknowledged write, stay undefined until a read reveals them.
  */
 
-import { EMPTY_MVCC_STORE } from '#control-plane/etcd/mvcc/store'
-import { getKeyAtRevision } from '#control-plane/etcd/mvcc/versions'
+import { EMPTY_MVCC_STORE } from '#machines/control-plane/etcd/mvcc/store'
+import { getKeyAtRevision } from '#machines/control-plane/etcd/mvcc/versions'
 import type { KeyValue, TxnCompare } from '#protocol/etcd'
 import type { EtcdPerKeyOperation, EtcdSingleKeyAccess } from './key-operations.ts'
 

@@ -4,8 +4,8 @@
  * all watches.
  */
 
-import { toEtcdKeyBounds } from '#control-plane/etcd/mvcc/store'
-import { isKeyInBounds } from '#control-plane/etcd/mvcc/watch'
+import { toEtcdKeyBounds } from '#machines/control-plane/etcd/mvcc/store'
+import { isKeyInBounds } from '#machines/control-plane/etcd/mvcc/watch'
 import type { EtcdWatchEvent, EtcdWatchResponse, TxnOperation } from '#protocol/etcd'
 import type { EtcdHistoryRecorder, RecordedEtcdOperation, RecordedEtcdWatch } from './recorder.ts'
 

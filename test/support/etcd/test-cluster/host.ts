@@ -1,6 +1,6 @@
 /** A member's host in the test cluster: its process state, disk and timers. */
 import type { AnyMachineSnapshot } from 'xstate'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
 
 export interface MemberHost {
   snapshot: AnyMachineSnapshot | undefined

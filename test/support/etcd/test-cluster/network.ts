@@ -1,6 +1,6 @@
 /** The queue of in-flight messages and timers, ordered by time and FIFO per connection. */
 import type { EventObject } from 'xstate'
-import { hashString, mixHashes } from '#runtime/actor/contract'
+import { hashString, mixHashes } from '#actor-model/contract'
 
 export interface ScheduledMessage {
   readonly at: number

@@ -9,11 +9,11 @@ import type { ReportedCheck, ReportedFinding } from '#cli/check/types'
 import { registerManifestWithFilter, resetFilter } from '#cli/output/filter'
 import { createRerunFormatter, type GivenFlag } from '#cli/output/rerun'
 import { quoteForShell } from '#cli/output/shell'
-import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
-import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import type { ApiObject } from '#protocol/objects'
+import { EXPERIMENT_NAMES } from '#runtime/cluster/config/check-settings'
+import { toSimulatorAssumption } from '#runtime/cluster-state/queries/assumptions'
+import { createWarning, judge } from '#runtime/testing/engine/verdict'
 import { ADVICE } from '#test/support/warning-text'
-import { createWarning, judge } from '#testing/engine/verdict'
 
 afterEach(resetFilter)
 

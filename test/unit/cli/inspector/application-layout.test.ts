@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ApplicationEdge } from '#inspection/application/types'
+import type { ApplicationEdge } from '#runtime/inspection/application/types'
 import { layoutApplication } from '../../../../cli/inspector/web/stage/map/application-layout.ts'
 
 /** The room in a window of 1280 × 800 pixels. */

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
-import { GENERIC_MACHINES, listInstances } from '#cluster/statecharts/generic-machines'
 import { machineCatalog } from '#machines/catalogue'
 import { findComponent, findComponentOfMachine } from '#machines/components'
+import { GENERIC_MACHINES, listInstances } from '#runtime/cluster/statecharts/generic-machines'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { runCliCommand } from '#test/support/cli'
 

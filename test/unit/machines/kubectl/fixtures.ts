@@ -1,10 +1,10 @@
 /** API responses and helpers for kubectl tests. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import type { Effect } from '#actor-model/contract'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { KubectlCommand, KubectlFinished, KubectlOutput } from '#protocol/kubectl'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import type { Effect } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export const createKubectlInput = <Command extends KubectlCommand>(command: Command) => ({
   apiserver: 'load-balancer/lb',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { createCommandLine } from '#cluster/commands/kubectl-line'
 import { kubectlMachine } from '#machines/kubectl/kubectl'
 import { NO_OUTPUT, toApiFailure } from '#machines/kubectl/output'
+import { createCommandLine } from '#runtime/cluster/commands/kubectl-line'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   apiFailure,

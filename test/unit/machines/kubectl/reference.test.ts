@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { KUBECTL_PAGE, renderKubectlReference } from '#cli/dev/generate/kubectl-reference'
-import { splitWords } from '#cluster/commands/split-words'
 import { parseCommandLine } from '#machines/kubectl/command-line'
 import { FLAGS, type Flag, GLOBAL_FLAGS } from '#machines/kubectl/flags'
 import { VERBS } from '#machines/kubectl/verbs/index'
+import { splitWords } from '#runtime/cluster/commands/split-words'
 import { RUN_UPDATE } from '#test/support/update'
 
 test('the reference page is up to date', () => {

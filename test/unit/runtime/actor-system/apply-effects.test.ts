@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { monitor, send, spawn, spawnProcess, writeDisk } from '#runtime/actor/contract'
+import { monitor, send, spawn, spawnProcess, writeDisk } from '#actor-model/contract'
 import { MachineCrashedError } from '#runtime/actor-system/actor-system'
 import type { TraceRecord } from '#runtime/actor-system/trace'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'

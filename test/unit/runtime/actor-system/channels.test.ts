@@ -9,7 +9,7 @@ import {
   respond,
   send,
   spawn,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const REQUEST = { type: 'request' }

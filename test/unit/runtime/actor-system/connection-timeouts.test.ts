@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { call, openStream, respond, send, withConnectTimeout } from '#runtime/actor/contract'
+import { call, openStream, respond, send, withConnectTimeout } from '#actor-model/contract'
 import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import { DIAL_TIMEOUT_MS, TLS_HANDSHAKE_TIMEOUT_MS } from '#runtime/actor-system/connection-timeouts'
 import { CONNECTION_HEALTH_CHECK_MS } from '#runtime/actor-system/faults'

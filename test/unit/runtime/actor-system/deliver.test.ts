@@ -12,7 +12,7 @@ import {
   setTimer,
   spawn,
   stop,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
 import { RuntimeHarness, WORK_DURATION_MS } from '#test/support/systems/runtime-harness'
 
 const HELLO = { type: 'hello' }

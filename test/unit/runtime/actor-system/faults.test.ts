@@ -10,7 +10,7 @@ import {
   spawn,
   syncDisk,
   writeDisk,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
 import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import { CONNECTION_HEALTH_CHECK_MS, getHostState } from '#runtime/actor-system/faults'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { createMachine, setup } from 'xstate'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import { createSimulation, housekeeping, type PeriodicOptions, periodic } from '#runtime/index'
+import { createSimulation, housekeeping, type PeriodicOptions, periodic } from '#runtime/public-api/runtime'
 
 type Delay = number | ((args: never) => number)
 

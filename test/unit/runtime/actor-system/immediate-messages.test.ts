@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { atOnce, send } from '#runtime/actor/contract'
+import { atOnce, send } from '#actor-model/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const createHarness = () => new RuntimeHarness(['one/a', 'near/a', 'far/b'])

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { monitor, send, setTimer, spawn, spawnProcess, stop, syncDisk, writeDisk } from '#runtime/actor/contract'
+import { monitor, send, setTimer, spawn, spawnProcess, stop, syncDisk, writeDisk } from '#actor-model/contract'
 import { listActorSubtree } from '#runtime/actor-system/lifecycle'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { send } from '#runtime/actor/contract'
+import { send } from '#actor-model/contract'
 import type { EventQueueItem } from '#runtime/actor-system/actor-system'
 import {
   createNetworkState,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { send } from '#runtime/actor/contract'
+import { send } from '#actor-model/contract'
 import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { sendRetained } from '#runtime/actor/contract'
+import { sendRetained } from '#actor-model/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const createHarness = () => new RuntimeHarness(['one/a', 'far/b'])

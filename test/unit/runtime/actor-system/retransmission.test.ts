@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { call, send } from '#runtime/actor/contract'
+import { call, send } from '#actor-model/contract'
 import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 

@@ -1,7 +1,7 @@
 import { debounceTime, from, interval, NEVER, TimeoutError, take, timeout, timer, timestamp } from 'rxjs'
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { createSimulation } from '#runtime/simulation/simulation'
+import { createSimulation } from '#runtime/actor-system/simulation/simulation'
 
 const lampMachine = createMachine({
   id: 'lamp',

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { cancelTimer, periodic, send, setTimer, spawn, stop } from '#runtime/actor/contract'
+import { cancelTimer, periodic, send, setTimer, spawn, stop } from '#actor-model/contract'
 import { getProcessAddress } from '#runtime/actor-system/scheduling'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 

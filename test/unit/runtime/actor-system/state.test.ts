@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { call, choose, monitor, openStream, send, setTimer, spawn, writeDisk } from '#runtime/actor/contract'
+import { call, choose, monitor, openStream, send, setTimer, spawn, writeDisk } from '#actor-model/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 /** Creates a system with actors, channels, timers, disk writes, faults and a pending choice. */

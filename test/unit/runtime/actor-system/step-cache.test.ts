@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { currentEventDeliveryMetadata } from '#runtime/actor/contract'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { currentEventDeliveryMetadata } from '#actor-model/contract'
+import type { MachineLogic, MachineStepResult } from '#runtime/actor-system/engines/logic'
 import { PrivateCopies } from '#runtime/actor-system/private-copies'
 import { StepCache, type StepCursor, type StepInput } from '#runtime/actor-system/step-cache'
-import { SortedMap } from '#runtime/base/sorted-map'
-import type { MachineLogic, MachineStepResult } from '#runtime/engines/logic'
 
 const logic = {} as MachineLogic
 const snapshot = { value: 'idle', context: {}, status: 'active' }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { send, setTimer, spawn } from '#runtime/actor/contract'
+import { send, setTimer, spawn } from '#actor-model/contract'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/trace'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 

@@ -1,7 +1,7 @@
 /** The oracle in test/integration compares the order with XState. These tests interrupt a tree that has not settled. */
 import { expect, test } from 'vitest'
 import { assign, createMachine, emit, sendParent, sendTo } from 'xstate'
-import { choose, createSimulation, type Simulation } from '#runtime/index'
+import { choose, createSimulation, type Simulation } from '#runtime/public-api/runtime'
 
 const clerk = (type: string) => createMachine({ on: { ask: { actions: sendParent({ type }) } } })
 const order = createMachine({

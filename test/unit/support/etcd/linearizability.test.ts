@@ -1,7 +1,7 @@
 /** Hand-written histories of one key, for the linearizability and watch checkers. */
 import { describe, expect, test } from 'vitest'
 import type { EtcdRequest, EtcdResponse, EtcdWatchResponse, KeyValue } from '#protocol/etcd'
-import { findLinearizabilityViolations } from '#runtime/simulation/explore/linearizable'
+import { findLinearizabilityViolations } from '#runtime/actor-system/simulation/explore/linearizable'
 import { splitEtcdHistoryByKey } from '#test/support/etcd/history/key-operations'
 import type { RecordedEtcdOperation, RecordedEtcdWatch } from '#test/support/etcd/history/recorder'
 import { createKeyRegisterModel } from '#test/support/etcd/history/register'

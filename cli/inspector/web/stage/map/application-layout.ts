@@ -1,7 +1,8 @@
 /** Places the boxes of the application, with callers before what they call. */
-import type { ApplicationEdge } from '#inspection/application/types'
+
 import { layoutWithElk } from '#runtime/diagrams/elk'
 import type { Point, Size } from '#runtime/diagrams/svg'
+import type { ApplicationEdge } from '#runtime/inspection/application/types'
 
 export interface ApplicationLayout extends Size {
   readonly positions: ReadonlyMap<string, Point>

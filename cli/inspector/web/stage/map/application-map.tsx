@@ -1,7 +1,7 @@
 /** The bottom of the map: the user's workloads and Services, what they call, and where requests fail. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { Application, ApplicationNode } from '#inspection/application/types'
 import { type Point, renderArrow, type Size } from '#runtime/diagrams/svg'
+import type { Application, ApplicationNode } from '#runtime/inspection/application/types'
 import { observeSize } from '../../frame.tsx'
 import { usePaging } from '../../paged.tsx'
 import type { PanelProps } from '../../state.ts'

@@ -1,18 +1,18 @@
 /** The boxes of the Map. Pods are shown as the API reports them. */
 import { memo } from 'preact/compat'
-import { getLoadBalancerAddress } from '#cloud/provider/messages'
-import type { Application } from '#inspection/application/types'
-import type { Flow } from '#inspection/pictures/flows'
-import { hasFailingRequests } from '#inspection/summaries/component-state'
+import { getLoadBalancerAddress } from '#machines/cloud/provider/messages'
+import type { Application } from '#runtime/inspection/application/types'
+import type { Flow } from '#runtime/inspection/pictures/flows'
+import { hasFailingRequests } from '#runtime/inspection/summaries/component-state'
 import {
   type ComponentHealth,
   formatStatus,
   getComponentStatus,
   isInstalled,
-} from '#inspection/summaries/component-status'
-import type { PodSummary } from '#inspection/summaries/hosts'
-import { getBoxAddress, type TracedProcess } from '#inspection/summaries/processes'
-import { findAtStep } from '#inspection/trace/trace'
+} from '#runtime/inspection/summaries/component-status'
+import type { PodSummary } from '#runtime/inspection/summaries/hosts'
+import { getBoxAddress, type TracedProcess } from '#runtime/inspection/summaries/processes'
+import { findAtStep } from '#runtime/inspection/trace/trace'
 import { type PanelProps, showActor, showProcess } from '../../state.ts'
 import { getPodName, SEVERITY_CLASSES, VersionBadge } from './pod-marks.tsx'
 

@@ -1,8 +1,8 @@
 /** Draws the arrows of a change or message over the map, between the elements with `data-place` attributes. */
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { Flow, FlowLeg, Place } from '#inspection/pictures/flows'
 import { type Box, type Point, renderArrow } from '#runtime/diagrams/svg'
+import type { Flow, FlowLeg, Place } from '#runtime/inspection/pictures/flows'
 import { observeSize } from '../../frame.tsx'
 import { ArrowRouter, listCorners } from './arrow-router.ts'
 

@@ -1,8 +1,8 @@
 /** The Map: a caption with the current change or message, the hosts with its arrows, and the application. */
 import { useMemo } from 'preact/hooks'
-import { summarizeApplication } from '#inspection/application/application'
-import { getChangeFlow, getMessageFlow } from '#inspection/pictures/flows'
-import { formatVirtualTime } from '#runtime/base/options/duration'
+import { formatVirtualTime } from '#actor-model/options/duration'
+import { summarizeApplication } from '#runtime/inspection/application/application'
+import { getChangeFlow, getMessageFlow } from '#runtime/inspection/pictures/flows'
 import { findCurrentChange, isByMessage, type PanelProps } from '../../state.ts'
 import { Words } from '../../words.tsx'
 import { ApplicationMap } from './application-map.tsx'

@@ -1,7 +1,8 @@
 /** The problems that belong to no single box. They stay in view at the bottom of the Map. */
-import { FAILURE_WINDOW_MS } from '#inspection/application/application'
-import { findAtStep, type TopologySnapshot } from '#inspection/trace/trace'
-import { groupBy } from '#runtime/base/collections'
+
+import { groupBy } from '#actor-model/base/collections'
+import { FAILURE_WINDOW_MS } from '#runtime/inspection/application/application'
+import { findAtStep, type TopologySnapshot } from '#runtime/inspection/trace/trace'
 import { Words } from '../../words.tsx'
 import type { MapProps } from './boxes.tsx'
 import { listLeaderlessPrograms } from './cluster-map.tsx'

@@ -1,10 +1,13 @@
 /** What each row of the Map needs room for at any time of a trace, so that no box moves with the cursor. */
 
+import { groupBy } from '#actor-model/base/collections'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { describePodState } from '#cluster-core/queries/pod-state'
-import { isSystemKey } from '#inspection/application/ownership'
-import { listNodeLanes } from '#inspection/pictures/object-lanes'
-import { summarizeHosts } from '#inspection/summaries/hosts'
+import type { Pod } from '#protocol/objects'
+import { describePodState } from '#runtime/cluster-state/queries/pod-state'
+import { FONT_SIZE_PX } from '#runtime/diagrams/text'
+import { isSystemKey } from '#runtime/inspection/application/ownership'
+import { listNodeLanes } from '#runtime/inspection/pictures/object-lanes'
+import { summarizeHosts } from '#runtime/inspection/summaries/hosts'
 import {
   collectFaultTargets,
   compareNumberedNames,
@@ -13,12 +16,9 @@ import {
   listProcesses,
   NODE_PROGRAMS,
   type TracedProcess,
-} from '#inspection/summaries/processes'
-import { listLives, parseRevision } from '#inspection/trace/objects'
-import type { ClusterTrace, ObjectRevision } from '#inspection/trace/trace'
-import type { Pod } from '#protocol/objects'
-import { groupBy } from '#runtime/base/collections'
-import { FONT_SIZE_PX } from '#runtime/diagrams/text'
+} from '#runtime/inspection/summaries/processes'
+import { listLives, parseRevision } from '#runtime/inspection/trace/objects'
+import type { ClusterTrace, ObjectRevision } from '#runtime/inspection/trace/trace'
 import { getPodName } from './pod-marks.tsx'
 
 /** These are in the order of a write. */

@@ -1,8 +1,8 @@
 /** How the Map and the list of objects show the name, the state and the template of a pod. */
-import type { PodSeverity } from '#cluster-core/queries/pod-state'
-import { shortenGeneratedNames } from '#inspection/pictures/rows/names'
-import type { ClusterTrace } from '#inspection/trace/trace'
+import type { PodSeverity } from '#runtime/cluster-state/queries/pod-state'
 import { getVersionColor } from '#runtime/diagrams/versions'
+import { shortenGeneratedNames } from '#runtime/inspection/pictures/rows/names'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 
 export const SEVERITY_CLASSES: Readonly<Record<PodSeverity, string>> = {
   waiting: 'pending',

@@ -1,9 +1,10 @@
 /** Finds the policies, bindings and params that apply to a request (k8s.io/apiserver/pkg/admission/plugin/policy/generic). */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import type { ResourceInfo } from '#api/schema/schema'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { newForbidden } from '../../statuses.ts'
 import type { WatchCache } from '../../watch-cache/watch-cache.ts'
 import { findConversionWebhook } from '../../webhooks/conversion.ts'

@@ -3,9 +3,9 @@
  * which combines them.
  */
 
+import { deriveRandom } from '#actor-model/contract'
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import type { JsonObject } from '#base/collections/records'
-import { deriveRandom } from '#runtime/actor/contract'
 import { parseAcceptHeader } from '../response/negotiation.ts'
 import type { HttpResponse } from '../types.ts'
 import { buildOpenApiPaths, collectOpenApiSchemaRefs, type OpenApiPaths } from './paths.ts'

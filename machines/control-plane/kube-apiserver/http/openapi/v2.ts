@@ -3,9 +3,9 @@
  * As in kube-openapi's pkg/builder, a `$ref` has no siblings, defaults are omitted and unions become strings.
  */
 
+import { mapValues } from '#actor-model/base/collections'
 import { compareKeys } from '#base/collections/compare'
 import type { JsonObject } from '#base/collections/records'
-import { mapValues } from '#runtime/base/collections'
 
 /** The parts of an OpenAPI v3 document that the conversion to v2 reads. */
 export interface OpenApiV3Document {

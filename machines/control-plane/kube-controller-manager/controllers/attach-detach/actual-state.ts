@@ -1,4 +1,6 @@
 /** What the controller believes to be attached, and its operations in progress (`ActualStateOfWorld`). */
+
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import {
   getUniqueVolumeName,
   isMultiAttachAllowed,
@@ -7,7 +9,6 @@ import {
 } from '#api/storage/attachment'
 import type { CacheDelta, ControllerInput, InformerCacheChanged, InformerCaches } from '#protocol/cache'
 import type { Node, Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { needsVolumes, toAttachmentKey, type VolumeOnNode } from './desired-state.ts'
 
 export interface AttachedVolume extends VolumeOnNode {

@@ -1,12 +1,12 @@
 /** The attach/detach controller's loop. Upstream reconciles every 100 ms; this model skips the passes without work. */
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { type CallLostEvent, createActionHelpers, getMonotonicTime, initialContext } from '#actor-model/contract'
 import { CSI_DRIVERS, VOLUME_ATTACHMENTS } from '#api/storage/attachment'
 import type { InformerSubscription } from '#client/controller/definition'
 import { isSuccessOrNotFound } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
-import { type CallLostEvent, createActionHelpers, getMonotonicTime, initialContext } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   type AttachDetachContext,
   applyCacheChange,

@@ -1,5 +1,15 @@
 /** One attach or detach: writes a VolumeAttachment and waits for the external attacher (pkg/volume/csi/csi_attacher.go). */
 import { setup } from 'xstate'
+import {
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  defineChildActor,
+  deriveRandom,
+  initialContext,
+  type Recipient,
+  send,
+} from '#actor-model/contract'
 import { parseUniqueVolumeName, VOLUME_ATTACHMENTS } from '#api/storage/attachment'
 import { recordEvent, TRANSPORT_ERROR_MESSAGES } from '#client/controller/sync'
 import {
@@ -12,16 +22,6 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import { type ControllerInput, getSharedReflectorAddress, type InformerCacheResponse } from '#protocol/cache'
 import type { VolumeAttachment } from '#protocol/objects'
-import {
-  type CallLostEvent,
-  call,
-  createActionHelpers,
-  defineChildActor,
-  deriveRandom,
-  initialContext,
-  type Recipient,
-  send,
-} from '#runtime/actor/contract'
 import type { AttachedVolume, OperationFinished, OperationKind } from './actual-state.ts'
 import type { VolumeToAttach } from './desired-state.ts'
 

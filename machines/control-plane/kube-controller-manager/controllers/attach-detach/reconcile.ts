@@ -1,4 +1,6 @@
 /** One pass of the attach/detach reconciler (reconciler/reconciler.go): detach, attach, then update Node statuses. */
+
+import { type ActionResult, type Address, call, type Effect, setTimer, spawn } from '#actor-model/contract'
 import {
   getAttachmentName,
   isAttachManagedNode,
@@ -7,7 +9,6 @@ import {
 } from '#api/storage/attachment'
 import { recordEvent } from '#client/controller/sync'
 import { buildPatchRequest } from '#client/requests'
-import { type ActionResult, type Address, call, type Effect, setTimer, spawn } from '#runtime/actor/contract'
 import { type AttachDetachContext, type AttachedVolume, type OperationKind, toOperationKey } from './actual-state.ts'
 import { formatMultiAttachError, getVolumesToAttach, toAttachmentKey, type VolumeToAttach } from './desired-state.ts'
 import { attachDetachOperationActor, type OperationInput } from './operation.ts'

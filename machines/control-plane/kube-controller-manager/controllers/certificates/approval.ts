@@ -1,5 +1,6 @@
 /** Approves a kubelet's client certificate if the requestor is authorized to have one (certificates/approver/sarapprove.go). */
 import { setup } from 'xstate'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#actor-model/contract'
 import { parseCertificateRequest, SIGNING_REQUESTS, type SigningRequest } from '#api/authentication/x509'
 import { finishSync } from '#client/controller/sync'
 import {
@@ -11,7 +12,6 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { hasCondition, KUBELET_CLIENT_SIGNER, validateKubeletClientRequest } from './signers.ts'
 
 type Permission = 'selfnodeclient' | 'nodeclient'

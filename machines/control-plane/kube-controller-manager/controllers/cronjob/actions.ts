@@ -1,5 +1,6 @@
 /** Actions of the CronJob state machine. */
 
+import { call, closeChannel, createActionHelpers, send } from '#actor-model/contract'
 import { formatRfc3339 } from '#base/time/time'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import {
@@ -12,7 +13,6 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { CronJob, Job } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, send } from '#runtime/actor/contract'
 import { getJobFromTemplate } from './new-job.ts'
 import {
   addActiveJob,

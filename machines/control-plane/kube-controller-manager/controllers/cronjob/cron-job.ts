@@ -3,10 +3,10 @@
  * cleans up finished Jobs, then creates a Job for the most recent due run if the concurrency policy allows it.
  */
 import { setup } from 'xstate'
+import { initialContext } from '#actor-model/contract'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import { cronJobActions } from './actions.ts'
 import { cronJobGuards } from './guards.ts'
 import { type CronJobSyncContext, type CronJobSyncEvent, EMPTY_SYNC_STATE } from './sync.ts'

@@ -1,10 +1,10 @@
 /** Guards of the CronJob state machine. */
 
+import { createActionHelpers } from '#actor-model/contract'
 import { semanticEqual } from '#base/collections/equality'
 import { parseTime } from '#base/time/time'
 import { isControlledBy } from '#client/controller/owner-references'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/actor/contract'
 import { getJobName } from './new-job.ts'
 import { findUnexpectedJobs, getActiveJobRefs } from './observed-state.ts'
 import { type CronJobSyncContext, type CronJobSyncEvent, requireCronJob, requireScheduledTime } from './sync.ts'

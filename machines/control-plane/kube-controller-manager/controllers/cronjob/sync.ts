@@ -1,9 +1,9 @@
 /** Context and event types of the CronJob state machine. */
 
+import type { CallLostEvent } from '#actor-model/contract'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { CronJob, Job, ObjectReference } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/actor/contract'
 import type { DueCronJobRun } from './runs.ts'
 
 export interface CronJobSyncContext extends ObjectReconcilerInput {

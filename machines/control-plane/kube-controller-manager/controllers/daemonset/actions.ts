@@ -1,5 +1,6 @@
 /** Actions of the DaemonSet machine. */
 
+import { call, closeChannel, createActionHelpers, getMonotonicTime, send } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import { NO_EXPECTATIONS, pruneExpectations, toExpectedDeletion } from '#client/controller/expectations'
 import type { ControllerRevision } from '#client/controller/history'
@@ -23,7 +24,6 @@ import {
 } from '#client/requests'
 import type { DaemonSet, Pod } from '#protocol/objects'
 import { objectKey } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, getMonotonicTime, send } from '#runtime/actor/contract'
 import { buildDaemonPod } from './new-pod.ts'
 import {
   applyOwnershipChange,

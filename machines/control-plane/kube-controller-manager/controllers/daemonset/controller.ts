@@ -1,5 +1,6 @@
 /** Maps informer events to DaemonSet keys (the event handlers in daemon_controller.go). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
@@ -9,7 +10,6 @@ import { resolveControllerRef } from '#client/controller/owner-references'
 import { enqueueWhenAvailable, isPodReady, isPodTerminal } from '#client/controller/pod-utils'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import { type ApiObject, type DaemonSet, type Node, objectKey, type Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { getEligibilityByNode, getNodeEligibility, type NodeEligibility } from './node-eligibility.ts'
 import { CONTROLLER_REVISIONS_RESOURCE, DAEMON_SETS_RESOURCE, getOwnedObjects } from './observed-state.ts'
 import { groupDaemonPodsByNode, isPodScheduled } from './pods-by-node.ts'

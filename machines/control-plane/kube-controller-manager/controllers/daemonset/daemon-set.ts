@@ -4,13 +4,13 @@
  * the status.
  */
 import { setup } from 'xstate'
+import { initialContext } from '#actor-model/contract'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { createClaimingState } from '#client/controller/claiming'
 import { NO_EXPECTATIONS } from '#client/controller/expectations'
 import { createCreatingPodsState } from '#client/controller/pod-batches'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import { daemonSetActions } from './actions.ts'
 import { daemonSetGuards } from './guards.ts'
 import { type DaemonSetSyncContext, type DaemonSetSyncEvent, EMPTY_SYNC_STATE } from './sync.ts'

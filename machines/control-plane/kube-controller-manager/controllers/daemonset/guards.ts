@@ -1,5 +1,6 @@
 /** Guards of the DaemonSet machine. */
 
+import { createActionHelpers } from '#actor-model/contract'
 import { semanticEqual } from '#base/collections/equality'
 import { createClaimingGuards } from '#client/controller/claiming'
 import { areExpectationsSatisfied } from '#client/controller/expectations'
@@ -7,7 +8,6 @@ import type { ControllerRevision } from '#client/controller/history'
 import { createPodBatchGuards } from '#client/controller/pod-batches'
 import { getErrorReason, isSuccessOrNotFound, isSuccessResponse } from '#client/requests'
 import type { DaemonSet } from '#protocol/objects'
-import { createActionHelpers } from '#runtime/actor/contract'
 import { findCurrentRevision, isNewestRevision, revisionMatchesTemplate } from './revisions.ts'
 import { type DaemonSetSyncContext, type DaemonSetSyncEvent, requireDaemonSet } from './sync.ts'
 

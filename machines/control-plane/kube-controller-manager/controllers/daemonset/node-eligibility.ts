@@ -3,11 +3,11 @@
  * daemon_controller.go).
  */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { findUntoleratedTaint } from '#api/scheduling/tolerations'
 import { matchesNodeSelectorAndAffinity } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { core, DaemonSet, Node } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { getDaemonPodTolerations } from './default-tolerations.ts'
 
 /**

@@ -1,11 +1,11 @@
 /** Reads from the informer caches what a DaemonSet owns and what it must adopt or release. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import type { ControllerRevision } from '#client/controller/history'
 import { computeOwnershipChanges, type OwnershipChange } from '#client/controller/ref-manager'
 import { type InformerCache, type InformerCaches, orphanIndexKey } from '#protocol/cache'
 import { type ApiObject, type DaemonSet, objectKey, type Pod, type ResourceName } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export const DAEMON_SETS_RESOURCE = 'daemonsets.apps'
 export const CONTROLLER_REVISIONS_RESOURCE = 'controllerrevisions.apps'

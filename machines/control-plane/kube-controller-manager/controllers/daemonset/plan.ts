@@ -1,7 +1,7 @@
 /** Plans the pod changes of a DaemonSet sync. A rollout advances only when no pods are missing or surplus. */
 
+import { getMonotonicTime, type HostClock } from '#actor-model/contract'
 import type { RecordEventMessage } from '#protocol/cache'
-import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import { computeDaemonPodDiff } from './pod-diff.ts'
 import { groupDaemonPodsByNode } from './pods-by-node.ts'
 import { planRollingUpdateStep } from './rollout.ts'

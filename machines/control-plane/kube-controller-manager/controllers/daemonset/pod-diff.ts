@@ -1,8 +1,8 @@
 /** Finds missing and surplus daemon pods, independently of any rollout (`manage`, `podsShouldBeOnNode`). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from '#client/controller/pod-utils'
 import { type DaemonSet, isTerminating, type Node, type Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { getEligibilityByNode } from './node-eligibility.ts'
 import { isPodScheduled, type PodsByNode } from './pods-by-node.ts'
 import { allowsSurge } from './rollout-limits.ts'

@@ -1,9 +1,9 @@
 /** Groups a DaemonSet's pods by target node (`getNodesToDaemonPods` in daemon_controller.go). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isPodTerminal } from '#client/controller/pod-utils'
 import { type core, isTerminating, type Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 
 /** Pods by node name. Each list has scheduled pods first, oldest first. */
 export type PodsByNode = ReadonlyMap<string, readonly Pod[]>

@@ -1,5 +1,6 @@
 /** The ControllerRevision history of a DaemonSet (`constructHistory` and `cleanupHistory` in update.go). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { computePodTemplateHash } from '#api/template-hash/template-hash'
 import type { Features } from '#api/versions/features'
 import {
@@ -11,7 +12,6 @@ import {
   sortControllerRevisions,
 } from '#client/controller/history'
 import type { DaemonSet, Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { REVISION_HASH_LABEL } from './version.ts'
 
 /** Returns the newest revision that matches the current template. */

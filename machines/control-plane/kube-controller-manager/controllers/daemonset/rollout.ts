@@ -3,9 +3,9 @@
  * update.go).
  */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { isPodAvailable } from '#client/controller/pod-utils'
 import { type DaemonSet, isTerminating, type Node, type Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { getEligibilityByNode } from './node-eligibility.ts'
 import type { DaemonPodDiff } from './pod-diff.ts'
 import type { PodsByNode } from './pods-by-node.ts'

@@ -1,8 +1,8 @@
 /** Computes a DaemonSet's status (`updateDaemonSetStatus` and `storeDaemonSetStatus` in daemon_controller.go). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { isPodAvailable, isPodReady } from '#client/controller/pod-utils'
 import type { apps, DaemonSet, Node } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { getEligibilityByNode } from './node-eligibility.ts'
 import type { PodsByNode } from './pods-by-node.ts'
 import { getTemplateVersionLabels, isDaemonPodUpdated } from './version.ts'

@@ -1,5 +1,7 @@
 /** The context and events of the DaemonSet machine. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import type { CallLostEvent } from '#actor-model/contract'
 import type { ControllerExpectations } from '#client/controller/expectations'
 import type { ControllerRevision } from '#client/controller/history'
 import type { PodBatchState } from '#client/controller/pod-control'
@@ -7,8 +9,6 @@ import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { apps, DaemonSet, Node, Pod } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { findCurrentRevision, getRevisionHash } from './revisions.ts'
 import type { FailedPodBackoffs } from './terminated-pods.ts'
 

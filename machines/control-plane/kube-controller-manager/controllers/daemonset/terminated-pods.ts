@@ -3,10 +3,10 @@
  * deleted with a per-node backoff of 1 s to 15 min (`failedPodsBackoff` in daemon_controller.go).
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { buildEvent } from '#client/controller/sync'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { DaemonSet, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { getTargetNodeName } from './pods-by-node.ts'
 
 const INITIAL_BACKOFF_MS = 1_000

@@ -6,9 +6,9 @@
  * conflict and is retried by the next sync.
  */
 
+import { initialContext } from '#actor-model/contract'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import { creatingReplicaSetState } from './states/creating-replica-set.ts'
 import { finishingState } from './states/finishing.ts'
 import { pausedDeploymentState } from './states/paused.ts'

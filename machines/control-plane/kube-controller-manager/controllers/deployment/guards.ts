@@ -1,11 +1,11 @@
 /** Guards of the Deployment state machine. */
 
+import { createActionHelpers } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import { createClaimingGuards } from '#client/controller/claiming'
 import { getErrorReason, isNamespaceTerminatingError, isSuccessOrNotFound, isSuccessResponse } from '#client/requests'
 import { toNamespacedKey } from '#protocol/objects'
-import { createActionHelpers } from '#runtime/actor/contract'
 import { buildNewReplicaSet } from './new-replica-set.ts'
 import {
   annotateNewReplicaSet,

@@ -1,11 +1,11 @@
 /** Sorts, counts and classifies a Deployment's ReplicaSets (pkg/controller/controller_utils.go). */
 
+import { sumBy } from '#actor-model/base/collections'
 import { computePodTemplateHash } from '#api/template-hash/template-hash'
 import type { Features } from '#api/versions/features'
 import { compareStrings } from '#base/collections/compare'
 import { semanticEqual } from '#base/collections/equality'
 import type { core, Deployment, ReplicaSet } from '#protocol/objects'
-import { sumBy } from '#runtime/base/collections'
 import { getRevisionAnnotation } from './revision.ts'
 
 export const POD_TEMPLATE_HASH_LABEL = 'pod-template-hash'

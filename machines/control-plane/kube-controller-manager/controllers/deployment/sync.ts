@@ -1,10 +1,10 @@
 /** Context and event types of the Deployment state machine. */
 
+import type { CallLostEvent } from '#actor-model/contract'
 import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCacheResponse, InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { apps, Deployment, ReplicaSet } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/actor/contract'
 import { findNewReplicaSet, findOldReplicaSets } from './replica-sets.ts'
 import type { ScaleOperation } from './scaling.ts'
 

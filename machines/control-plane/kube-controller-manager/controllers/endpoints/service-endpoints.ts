@@ -1,6 +1,7 @@
 /** Reconciles the Endpoints object of one Service (pkg/controller/endpoint/endpoints_controller.go). */
 
 import { setup } from 'xstate'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#actor-model/contract'
 import { type Features, getFeatures } from '#api/versions/features'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import { getObjectsInNamespace } from '#client/namespace-objects'
@@ -17,7 +18,6 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { Endpoints, Service } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { selectObjectsByLabels } from '../../endpoint-tracking/selector-cache.ts'
 import {
   computeLastChangeTriggerTime,

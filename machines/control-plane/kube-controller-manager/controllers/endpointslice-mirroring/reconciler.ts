@@ -2,11 +2,11 @@
  * Computes the EndpointSlices that mirror user-managed Endpoints (pkg/controller/endpointslicemirroring/reconciler.go).
  */
 
+import { groupToMap } from '#actor-model/base/collections'
 import { semanticEqual } from '#base/collections/equality'
 import { isIpv6, parseIpv4 } from '#base/net/ipv4'
 import { newControllerRef } from '#client/controller/owner-references'
 import type { core, discovery, EndpointSlice, Endpoints } from '#protocol/objects'
-import { groupToMap } from '#runtime/base/collections'
 
 export const MANAGED_BY_LABEL = 'endpointslice.kubernetes.io/managed-by'
 export const MIRRORING_CONTROLLER_NAME = 'endpointslicemirroring-controller.k8s.io'

@@ -3,10 +3,10 @@
  * topologycache).
  */
 
+import { MemoizedTreeFold } from '#actor-model/base/sorted-map'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCaches } from '#protocol/cache'
 import { type EndpointSlice, objectKey, type Service } from '#protocol/objects'
-import { MemoizedTreeFold } from '#runtime/base/sorted-map'
 import { selectObjectsByLabels } from '../../endpoint-tracking/selector-cache.ts'
 import { ENDPOINT_SLICE_CONTROLLER_NAME, MANAGED_BY_LABEL, SERVICE_NAME_LABEL } from './slice.ts'
 import { isTopologyAware } from './topology-aware.ts'

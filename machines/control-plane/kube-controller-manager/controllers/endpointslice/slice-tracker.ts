@@ -2,8 +2,8 @@
  * Tracks slice writes that the informer cache may not show yet (`EndpointSliceTracker` in k8s.io/endpointslice/util).
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { ApiObject, EndpointSlice } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 interface Version {
   readonly generation: number

@@ -3,10 +3,10 @@
  * k8s.io/endpointslice/topologycache).
  */
 
+import { MemoizedTreeFold, type SortedMap } from '#actor-model/base/sorted-map'
 import { isStatusConditionTrue } from '#api/meta/conditions'
 import { parseMilliValue } from '#api/meta/quantity'
 import type { Node } from '#protocol/objects'
-import { MemoizedTreeFold, type SortedMap } from '#runtime/base/sorted-map'
 
 /**
  * Each zone's fraction of allocatable CPU. `undefined` if node information is incomplete or there are fewer than two

@@ -1,6 +1,7 @@
 /** Context, guards and actions of the garbage collection attempt machine. */
 
 import { setup } from 'xstate'
+import { type CallLostEvent, call, createActionHelpers, send } from '#actor-model/contract'
 import type { KubernetesVersion } from '#api/versions/releases'
 import { deepEqual } from '#base/collections/equality'
 import { type DiscoveredResource, resolveKind } from '#client/discovery'
@@ -16,7 +17,6 @@ import {
 } from '#client/requests'
 import type { ApiResponse, RequestOptions } from '#protocol/api'
 import type { ApiObject, OwnerReference } from '#protocol/objects'
-import { type CallLostEvent, call, createActionHelpers, send } from '#runtime/actor/contract'
 import { getAbsentOwnerKeys, toAbsentOwnerKey } from './absent-owners.ts'
 import { FOREGROUND_DELETION_FINALIZER, type GcObjectIdentity, ORPHAN_FINALIZER } from './graph.ts'
 import { isCustomResourceKind } from './kinds.ts'

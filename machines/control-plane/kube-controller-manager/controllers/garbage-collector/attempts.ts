@@ -3,6 +3,7 @@
  * `runAttemptToOrphanWorker`).
  */
 
+import { type Address, type Effect, setTimer, spawn } from '#actor-model/contract'
 import { getLruEntry } from '#client/util/lru-cache'
 import {
   addWorkQueueKeyAfter,
@@ -11,7 +12,6 @@ import {
   markWorkQueueKeyDone,
   recordWorkQueueKeyFailure,
 } from '#client/work-queue'
-import { type Address, type Effect, setTimer, spawn } from '#runtime/actor/contract'
 import { getAbsentOwnerKeys } from './absent-owners.ts'
 import {
   type GarbageCollectorContext,

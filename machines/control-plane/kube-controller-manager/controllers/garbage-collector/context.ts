@@ -1,10 +1,10 @@
 /** The context and events of the garbage collector machine. */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import type { Effect } from '#actor-model/contract'
 import type { ApproximateLruCache } from '#client/util/lru-cache'
 import type { WorkQueue } from '#client/work-queue'
 import type { InformerCacheChanged, InformerInput } from '#protocol/cache'
-import type { Effect } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import type { GcDiscoveryDueEvent, GcDiscoveryState } from './discovery.ts'
 import type { OwnershipGraph } from './graph.ts'
 import type { GcAttemptFinishedEvent } from './messages.ts'

@@ -6,6 +6,15 @@
  * change.
  */
 
+import {
+  type Address,
+  type Effect,
+  getAddressHost,
+  type SetTimerEffect,
+  setTimer,
+  spawn,
+  stop,
+} from '#actor-model/contract'
 import { type DiscoveredResource, mergeDiscoveredResources } from '#client/discovery'
 import {
   type CacheSubscriber,
@@ -15,15 +24,6 @@ import {
   reflectorActor,
 } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
-import {
-  type Address,
-  type Effect,
-  getAddressHost,
-  type SetTimerEffect,
-  setTimer,
-  spawn,
-  stop,
-} from '#runtime/actor/contract'
 
 /** The timer for the next discovery poll has fired. */
 export interface GcDiscoveryDueEvent {

@@ -3,8 +3,9 @@
  * pkg/controller/garbagecollector). The graph only nominates candidates; the decision uses live reads of the object and
  * its owners.
  */
+
+import { contextFromInput } from '#actor-model/contract'
 import { getFeatures, isEnabled } from '#api/versions/features'
-import { contextFromInput } from '#runtime/actor/contract'
 import { garbageCollectionAttemptSetup } from './attempt-setup.ts'
 import type { GcAttemptInput } from './messages.ts'
 

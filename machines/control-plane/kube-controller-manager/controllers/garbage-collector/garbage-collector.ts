@@ -3,6 +3,8 @@
  * runs up to 20 concurrent attempts, each of which decides what to do with one object.
  */
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { createActionHelpers, getMonotonicTime, initialContext } from '#actor-model/contract'
 import { WORK_QUEUE_CAUSES } from '#client/controller/causes'
 import { CRD_RESOURCE, type DiscoveredResource, discoverCustomResources } from '#client/discovery'
 import { createLruCache, setLruEntry } from '#client/util/lru-cache'
@@ -14,8 +16,6 @@ import {
   markWorkQueueKeyDone,
 } from '#client/work-queue'
 import type { InformerInput } from '#protocol/cache'
-import { createActionHelpers, getMonotonicTime, initialContext } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { dispatchGcAttempts, getBlockingDependentsToDelete, requeueGcAttempt } from './attempts.ts'
 import { type GarbageCollectorContext, type GarbageCollectorEvent, getGcQueueKey } from './context.ts'
 import { resyncResourceMonitors, scheduleNextDiscovery } from './discovery.ts'

@@ -1,5 +1,6 @@
 /** Applies informer deltas to the ownership graph and enqueues the resulting work (`processGraphChanges`). */
 
+import type { Effect } from '#actor-model/contract'
 import { affectsOwnership } from '#client/controller/owner-references'
 import { recordEvent } from '#client/controller/sync'
 import { resolveKind } from '#client/discovery'
@@ -7,7 +8,6 @@ import { setLruEntry } from '#client/util/lru-cache'
 import { addWorkQueueKey } from '#client/work-queue'
 import type { InformerCacheChanged } from '#protocol/cache'
 import type { ApiObject, OwnerReference, ResourceName } from '#protocol/objects'
-import type { Effect } from '#runtime/actor/contract'
 import { getAbsentOwnerKeys } from './absent-owners.ts'
 import { type GarbageCollectorContext, type GcActionResult, ORPHAN_KEY_PREFIX } from './context.ts'
 import { type OwnershipGraphChange, removeOwnershipGraphNode, upsertOwnershipGraphNode } from './graph.ts'

@@ -5,9 +5,9 @@
  * Invariant: `b` is a dependent of `a` exactly when the node of `b` lists `a` as an owner.
  */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { isDeletionCandidate } from '#client/controller/protection'
 import type { ApiObject, OwnerReference, ResourceName } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export const ORPHAN_FINALIZER = 'orphan'
 export const FOREGROUND_DELETION_FINALIZER = 'foregroundDeletion'

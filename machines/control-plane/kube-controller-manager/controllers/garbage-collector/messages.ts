@@ -1,8 +1,8 @@
 /** Messages between the garbage collector and its attempt actors. */
 
+import { defineChildActor, type Recipient } from '#actor-model/contract'
 import type { DiscoveredResource } from '#client/discovery'
 import type { ControllerInput } from '#protocol/cache'
-import { defineChildActor, type Recipient } from '#runtime/actor/contract'
 import type { GcObjectIdentity } from './graph.ts'
 
 export interface GcAttemptInput extends ControllerInput {

@@ -1,10 +1,10 @@
 /** Actions of the HorizontalPodAutoscaler (HPA) state machine that scale the target and update the status. */
 
+import { call, closeChannel, createActionHelpers, getMonotonicTime } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import { buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 import type { autoscaling } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, getMonotonicTime } from '#runtime/actor/contract'
 import { getReplicaBounds } from './evaluate.ts'
 import { storeScaleEvent } from './history.ts'
 import { getLongestPolicyPeriodMs } from './limits.ts'

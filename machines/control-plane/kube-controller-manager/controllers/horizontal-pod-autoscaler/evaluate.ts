@@ -3,10 +3,10 @@
  * `normalizeDesiredReplicas` and `normalizeDesiredReplicasWithBehaviors` in podautoscaler/horizontal.go).
  */
 
+import { getMonotonicTime, type HostClock } from '#actor-model/contract'
 import { buildEvent } from '#client/controller/sync'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { HorizontalPodAutoscaler, Pod } from '#protocol/objects'
-import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import type { HpaHistory } from './history.ts'
 import {
   convertDesiredReplicasWithBehaviorRate,

@@ -1,9 +1,9 @@
 /** Guards of the HorizontalPodAutoscaler state machine. */
 
+import { createActionHelpers } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import { isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/actor/contract'
 import { getReplicaBounds } from './evaluate.ts'
 import { findOverlappingHpas } from './selector-overlap.ts'
 import { setObservedGeneration } from './status.ts'

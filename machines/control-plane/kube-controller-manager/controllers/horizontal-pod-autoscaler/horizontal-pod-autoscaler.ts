@@ -4,11 +4,11 @@
  * metrics and rescales the target.
  */
 import { setup } from 'xstate'
+import { initialContext } from '#actor-model/contract'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { DiscoveredResource } from '#client/discovery'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import { hpaActions } from './actions.ts'
 import { hpaGuards } from './guards.ts'
 import { EMPTY_HPA_HISTORY } from './history.ts'

@@ -1,5 +1,6 @@
 /** Actions of the HPA state machine that read the target's scale, fetch metrics and detect overlapping HPAs. */
 
+import { call, createActionHelpers, getMonotonicTime, send } from '#actor-model/contract'
 import { getFeatures, isEnabled } from '#api/versions/features'
 import type { DiscoveredResource } from '#client/discovery'
 import { buildGetRequest, buildListRequest } from '#client/requests'
@@ -7,7 +8,6 @@ import { getSharedReflectorAddress, type InformerCacheRequest } from '#protocol/
 import { declareCauses } from '#protocol/causes'
 import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
 import type { autoscalingV1 } from '#protocol/objects'
-import { call, createActionHelpers, getMonotonicTime, send } from '#runtime/actor/contract'
 import { evaluateHpa } from './evaluate.ts'
 import { recordInitialHpaRecommendation } from './history.ts'
 import { getTolerances } from './replica-calculator.ts'

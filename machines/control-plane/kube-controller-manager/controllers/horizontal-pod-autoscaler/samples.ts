@@ -1,12 +1,12 @@
 /** Converts responses of the resource metrics API to numeric per-pod samples (podautoscaler/metrics/client.go). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { parseMilliValue } from '#api/meta/quantity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseDuration } from '#base/time/duration'
 import { parseTime } from '#base/time/time'
 import type { ApiResponse } from '#protocol/api'
 import type { PodMetrics } from '#protocol/metrics'
-import type { SortedMap } from '#runtime/base/sorted-map'
 
 /** A pod's usage of one resource. */
 export interface PodMetricSample {

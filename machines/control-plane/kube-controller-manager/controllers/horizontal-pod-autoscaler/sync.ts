@@ -1,12 +1,12 @@
 /** Context and event types of the HPA state machine, and accessors for the context. */
 
+import type { CallLostEvent, SendEffect } from '#actor-model/contract'
 import { parseLabelSelector } from '#api/selectors/selector'
 import { recordEvent } from '#client/controller/sync'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCacheResponse, InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { autoscalingV1, HorizontalPodAutoscaler, Pod, ResourceName } from '#protocol/objects'
-import type { CallLostEvent, SendEffect } from '#runtime/actor/contract'
 import type { HpaHistory } from './history.ts'
 import { listResourceMetrics, type ResourceMetricSpec } from './metric.ts'
 import type { PodMetricSamples, ValueOrError } from './samples.ts'

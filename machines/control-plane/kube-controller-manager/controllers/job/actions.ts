@@ -1,5 +1,6 @@
 /** Actions of the Job state machine. */
 
+import { call, closeChannel, createActionHelpers, getMonotonicTime, send } from '#actor-model/contract'
 import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { areExpectationsSatisfied, pruneExpectations, toExpectedDeletion } from '#client/controller/expectations'
 import {
@@ -20,7 +21,6 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { Job } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, getMonotonicTime, send } from '#runtime/actor/contract'
 import { EMPTY_JOB_BACKOFF_RECORD } from './backoff.ts'
 import {
   applyJobPodOwnershipChange,

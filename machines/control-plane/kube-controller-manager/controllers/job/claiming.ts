@@ -1,12 +1,12 @@
 /** Finds a Job's pods, and adopts and releases pods together with their tracking finalizer (`getPodsForJob`). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { buildOwnershipPatch, computeOwnershipChanges, type OwnershipChange } from '#client/controller/ref-manager'
 import { isSuccessResponse } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import { type InformerCaches, orphanIndexKey } from '#protocol/cache'
 import { type Job, objectKey, type Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { hasJobTrackingFinalizer, JOB_TRACKING_FINALIZER, NO_PODS, REMOVE_TRACKING_FINALIZER_PATCH } from './pods.ts'
 
 export const getCachedJob = (key: string, view: InformerCaches): Job | undefined => view['jobs.batch']?.objects.get(key)

@@ -1,10 +1,10 @@
 /** Guards of the Job state machine. */
 
+import { createActionHelpers } from '#actor-model/contract'
 import { semanticEqual } from '#base/collections/equality'
 import { createClaimingGuards } from '#client/controller/claiming'
 import { createPodBatchGuards } from '#client/controller/pod-batches'
 import { isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/actor/contract'
 import { isJobFinished } from './outcome.ts'
 import { type JobSyncContext, type JobSyncEvent, requireJob, shouldManageJobPods } from './sync.ts'
 

@@ -4,12 +4,12 @@
  * pod is counted exactly once.
  */
 import { setup } from 'xstate'
+import { initialContext } from '#actor-model/contract'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { createClaimingState } from '#client/controller/claiming'
 import { createCreatingPodsState } from '#client/controller/pod-batches'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import { jobActions } from './actions.ts'
 import { jobGuards } from './guards.ts'
 import { EMPTY_SYNC_STATE, INITIAL_JOB_TRACKING_STATE, type JobSyncContext, type JobSyncEvent } from './sync.ts'

@@ -1,7 +1,7 @@
 /** Predicates and accessors for Jobs and their pods. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { Job, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export const NO_PODS = SortedMap.of<Pod>()
 

@@ -1,13 +1,13 @@
 /** Context and event types of the Job state machine. */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
+import type { CallLostEvent } from '#actor-model/contract'
 import { type ControllerExpectations, NO_EXPECTATIONS } from '#client/controller/expectations'
 import type { PodBatchState } from '#client/controller/pod-control'
 import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { Job, Pod } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { EMPTY_JOB_BACKOFF_RECORD } from './backoff.ts'
 import type { JobObservedState, JobPodCounts, JobTrackingState } from './observed-state.ts'
 import type { JobOutcome } from './outcome.ts'

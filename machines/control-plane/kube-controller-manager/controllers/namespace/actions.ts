@@ -1,5 +1,6 @@
 /** Actions of the namespace deletion machine. */
 
+import { call, closeChannel, createActionHelpers } from '#actor-model/contract'
 import { API_SERVICE_RESOURCE, listUnavailableGroupVersions } from '#api/meta/api-service'
 import { getFeatures, isEnabled } from '#api/versions/features'
 import { finishSync } from '#client/controller/sync'
@@ -17,7 +18,6 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { core, Namespace } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers } from '#runtime/actor/contract'
 import { computeNamespaceConditions } from './conditions.ts'
 import {
   computeDeletionRequeueMs,

@@ -1,8 +1,8 @@
 /** Guards of the namespace deletion machine. */
 
+import { createActionHelpers } from '#actor-model/contract'
 import { getFeatures, isEnabled } from '#api/versions/features'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/actor/contract'
 import { hasRemainingPods } from './content.ts'
 import type { NamespaceDeletionContext, NamespaceDeletionEvent } from './sync.ts'
 

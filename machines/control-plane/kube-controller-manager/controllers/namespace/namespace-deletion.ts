@@ -1,10 +1,10 @@
 /** Deletes the content of one terminating namespace, then removes its finalizer (pkg/controller/namespace/deletion). */
 import { setup } from 'xstate'
+import { initialContext } from '#actor-model/contract'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { DiscoveredResource } from '#client/discovery'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import { createNamespaceDeletionActions } from './actions.ts'
 import { namespaceDeletionGuards } from './guards.ts'
 import { EMPTY_SYNC_STATE, type NamespaceDeletionContext, type NamespaceDeletionEvent } from './sync.ts'

@@ -1,10 +1,10 @@
 /** The context and events of the namespace deletion machine. */
 
+import type { CallLostEvent } from '#actor-model/contract'
 import type { DiscoveredResource } from '#client/discovery'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { core, Namespace } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/actor/contract'
 import { EMPTY_NAMESPACE_DELETION_PASS, type NamespaceDeletionPass } from './content.ts'
 
 export interface NamespaceDeletionContext extends ObjectReconcilerInput {

@@ -1,7 +1,7 @@
 /** Allocates per-node pod CIDRs from the cluster CIDR (pkg/controller/nodeipam/ipam/cidrset). */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { type Cidr, formatCidr, getSubnet, parseCidr } from '#base/net/ipv4'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 interface CidrPool {
   readonly range: Cidr

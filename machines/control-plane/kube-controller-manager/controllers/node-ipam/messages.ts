@@ -1,7 +1,7 @@
 /** Messages between the CIDR allocator and the actors that patch nodes. */
 
+import { defineChildActor, type Recipient } from '#actor-model/contract'
 import type { ControllerInput } from '#protocol/cache'
-import { defineChildActor, type Recipient } from '#runtime/actor/contract'
 
 export interface NodeCidrWriterInput extends ControllerInput {
   readonly node: string

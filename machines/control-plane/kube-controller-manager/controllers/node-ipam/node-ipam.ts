@@ -5,8 +5,7 @@
  * nodes never get the same one.
  */
 import { setup } from 'xstate'
-import type { CacheDelta, ControllerInput, InformerCacheChanged, RecordEventMessage } from '#protocol/cache'
-import type { Node } from '#protocol/objects'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type Address,
   cancelTimer,
@@ -17,8 +16,9 @@ import {
   setTimer,
   spawn,
   stop,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import type { CacheDelta, ControllerInput, InformerCacheChanged, RecordEventMessage } from '#protocol/cache'
+import type { Node } from '#protocol/objects'
 import { allocateNextCidr, type CidrSet, createCidrSet, occupyCidr, releaseCidr } from './cidr-set.ts'
 import {
   type CidrAssignedEvent,

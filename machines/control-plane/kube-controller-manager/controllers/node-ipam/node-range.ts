@@ -1,7 +1,5 @@
 /** Patches one node's pod CIDR, with up to three attempts (`updateCIDRsAllocation` in range_allocator.go). */
 import { setup } from 'xstate'
-import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
-import type { ApiResponse } from '#protocol/api'
 import {
   type CallLostEvent,
   call,
@@ -9,7 +7,9 @@ import {
   createActionHelpers,
   initialContext,
   send,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
+import type { ApiResponse } from '#protocol/api'
 import type { NodeCidrWriterInput } from './messages.ts'
 
 interface Context extends NodeCidrWriterInput {

@@ -4,9 +4,9 @@
  * of a node whose clock was set back do not count until they are newer than its last one.
  */
 
+import { getMonotonicTime, type HostClock } from '#actor-model/contract'
 import { parseTime } from '#base/time/time'
 import type { Lease, Node } from '#protocol/objects'
-import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import { getNodeReadyCondition } from './conditions.ts'
 
 /** The default of `--node-monitor-grace-period`. */

@@ -1,8 +1,8 @@
 /** Messages between the node health monitor and the per-node actors. Most carry the currently cached node. */
 
+import { defineChildActor, type Recipient } from '#actor-model/contract'
 import type { ControllerInput } from '#protocol/cache'
 import type { Node, Pod } from '#protocol/objects'
-import { defineChildActor, type Recipient } from '#runtime/actor/contract'
 
 export interface NodeHealthInput extends ControllerInput {
   readonly node: Node

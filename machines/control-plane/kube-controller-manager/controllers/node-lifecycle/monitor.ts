@@ -3,13 +3,7 @@
  * handlers.
  */
 
-import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import { getFeatures, isEnabled } from '#api/versions/features'
-import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { isPodReady } from '#client/controller/pod-utils'
-import type { CacheDelta, ControllerInput, InformerCache } from '#protocol/cache'
-import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
-import { type Lease, type Node, type Pod, toNamespacedKey } from '#protocol/objects'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type Address,
   deriveRandom,
@@ -20,8 +14,14 @@ import {
   setTimer,
   spawn,
   stop,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#actor-model/contract'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { getFeatures, isEnabled } from '#api/versions/features'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { isPodReady } from '#client/controller/pod-utils'
+import type { CacheDelta, ControllerInput, InformerCache } from '#protocol/cache'
+import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
+import { type Lease, type Node, type Pod, toNamespacedKey } from '#protocol/objects'
 import { getNodeReadyStatus } from './conditions.ts'
 import { getHeartbeatDeadline, isHeartbeatOverdue, type NodeHeartbeat, observeNodeHeartbeat } from './heartbeats.ts'
 import { getBetaLabelUpdates } from './labels.ts'

@@ -2,7 +2,7 @@
  * Manages one node's health, taints and labels (pkg/controller/nodelifecycle). These are three parallel regions,
  * defined in `states/`, each with its own API requests.
  */
-import { contextFromInput } from '#runtime/actor/contract'
+import { contextFromInput } from '#actor-model/contract'
 import type { NodeHealthInput } from './messages.ts'
 import { nodeHealthRegion } from './states/health.ts'
 import { nodeLabelsRegion } from './states/labels.ts'

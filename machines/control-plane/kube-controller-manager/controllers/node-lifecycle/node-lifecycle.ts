@@ -4,6 +4,16 @@
  */
 
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  getMonotonicTime,
+  initialContext,
+  periodic,
+} from '#actor-model/contract'
 import { formatHumanDuration } from '#base/time/duration'
 import {
   type ControllerInput,
@@ -15,16 +25,6 @@ import {
 import { declareCauses } from '#protocol/causes'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
 import type { Lease, Node, Pod } from '#protocol/objects'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  createActionHelpers,
-  getMonotonicTime,
-  initialContext,
-  periodic,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { getHeartbeatGracePeriodMs, type NodeHeartbeat } from './heartbeats.ts'
 import type { MarkPodsNotReadyFailedEvent } from './messages.ts'
 import {

@@ -1,10 +1,10 @@
 /** Tracks each zone's disruption state and its rate-limited queue of nodes to taint NoExecute. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { getRegionAndZone } from '#api/scheduling/region-and-zone'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { createTokenBucket, refillTokens, reserveToken, type TokenBucket } from '#client/util/token-bucket'
 import type { Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export type ZoneDisruptionState = 'initial' | 'normal' | 'partial disruption' | 'full disruption'
 export interface ZoneEvictionState {

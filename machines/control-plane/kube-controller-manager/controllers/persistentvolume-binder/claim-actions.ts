@@ -1,12 +1,12 @@
 /** Context, guards and actions of the PersistentVolumeClaim machine. */
 
+import { type CallLostEvent, call, closeChannel, createActionHelpers } from '#actor-model/contract'
 import { bindVolumeToClaim, STORAGE_PROVISIONER_ANNOTATION } from '#api/storage/binding'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import { buildUpdateRequest, getErrorReason, isSuccessResponse, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolumeClaim as Claim, PersistentVolume as Volume } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers } from '#runtime/actor/contract'
 import { withClaimStatus } from './claim-status.ts'
 import {
   bindClaimToVolume,

@@ -4,9 +4,9 @@
  * `volumeName`.
  */
 import { setup } from 'xstate'
+import { initialContext } from '#actor-model/contract'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import {
   type ClaimSyncContext,
   type ClaimSyncEvent,

@@ -1,11 +1,11 @@
 /** Finds the names of the unscheduled pods that use a claim (`findNonScheduledPodsByPVC`). */
 
+import { MemoizedTreeFold } from '#actor-model/base/sorted-map'
 import { getPodClaims, podHasClaims } from '#api/storage/pod-claims'
 import { isPodTerminal } from '#client/controller/pod-utils'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCaches } from '#protocol/cache'
 import type { PersistentVolumeClaim as Claim, Pod } from '#protocol/objects'
-import { MemoizedTreeFold } from '#runtime/base/sorted-map'
 
 export const findUnscheduledPodsForClaim = ({ metadata }: Claim, { pods }: InformerCaches): readonly string[] =>
   (getObjectsInNamespace(pods, metadata.namespace)?.fold(UNSCHEDULED_PODS) ?? [])

@@ -1,5 +1,6 @@
 /** Context, guards and actions of the PersistentVolume machine. */
 
+import { type CallLostEvent, call, closeChannel, createActionHelpers } from '#actor-model/contract'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import {
   buildDeleteRequest,
@@ -13,7 +14,6 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolumeClaim as Claim, PersistentVolume as Volume } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers } from '#runtime/actor/contract'
 import { BINDER_RESYNC_PERIOD_MS } from './claim-actions.ts'
 import {
   evaluateVolumeBinding,

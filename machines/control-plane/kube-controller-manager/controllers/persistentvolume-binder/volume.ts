@@ -3,9 +3,9 @@
  * k8s.io/kubernetes/pkg/controller/volume/persistentvolume).
  */
 import { setup } from 'xstate'
+import { initialContext } from '#actor-model/contract'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import {
   EMPTY_SYNC_STATE,
   persistentVolumeActions,

@@ -3,6 +3,7 @@
  * pkg/controller/volume/pvcprotection).
  */
 import { setup } from 'xstate'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#actor-model/contract'
 import { PVC_PROTECTION_FINALIZER } from '#api/storage/pod-claims'
 import { isDeletionCandidate, needsFinalizerSync, toggleFinalizer } from '#client/controller/protection'
 import { finishSync } from '#client/controller/sync'
@@ -17,7 +18,6 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { ApiObject, PersistentVolumeClaim as Claim, Pod } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { isClaimUsedByPod } from './usage.ts'
 
 interface Context extends ObjectReconcilerInput {

@@ -1,10 +1,10 @@
 /** Selects the pods that the pod garbage collector deletes (pkg/controller/podgc/gc_controller.go). */
 
+import { MemoizedTreeFold, type SortedMap } from '#actor-model/base/sorted-map'
 import { isStatusConditionTrue } from '#api/meta/conditions'
 import { compareStrings } from '#base/collections/compare'
 import { isPodTerminal } from '#client/controller/pod-utils'
 import { isTerminating, type Node, type Pod } from '#protocol/objects'
-import { MemoizedTreeFold, type SortedMap } from '#runtime/base/sorted-map'
 
 /** The default of `--terminated-pod-gc-threshold`. */
 export const TERMINATED_POD_GC_THRESHOLD = 12_500

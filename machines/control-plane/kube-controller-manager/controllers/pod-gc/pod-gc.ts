@@ -4,6 +4,16 @@
  */
 
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  getMonotonicTime,
+  initialContext,
+  periodic,
+} from '#actor-model/contract'
 import { observePodGeneration } from '#api/meta/conditions'
 import type { Features } from '#api/versions/features'
 import { getFeatures } from '#api/versions/features'
@@ -20,16 +30,6 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCache, InformerCacheChanged } from '#protocol/cache'
 import type { Node, Pod } from '#protocol/objects'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  createActionHelpers,
-  getMonotonicTime,
-  initialContext,
-  periodic,
-} from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   findExcessTerminatedPods,
   findPodsOnDeletedNodes,

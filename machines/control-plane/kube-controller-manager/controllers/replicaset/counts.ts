@@ -1,10 +1,10 @@
 /** Counts a ReplicaSet's pods by state. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { type Labels, matchesLabelSet, NO_LABELS } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from '#client/controller/pod-utils'
 import type { Pod, ReplicaSet } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 /** The pod counts of a ReplicaSet. All but `terminating` include only active pods. */
 export interface ReplicaSetPodCounts {

@@ -1,10 +1,10 @@
 /** Guards of the ReplicaSet state machine. */
 
+import { createActionHelpers } from '#actor-model/contract'
 import { createClaimingGuards } from '#client/controller/claiming'
 import { areExpectationsSatisfied } from '#client/controller/expectations'
 import { createPodBatchGuards } from '#client/controller/pod-batches'
 import { isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/actor/contract'
 import { computeReplicaDiff } from './observed-state.ts'
 import { isReplicaSetStatusUpToDate } from './status.ts'
 import { type ReplicaSetSyncContext, type ReplicaSetSyncEvent, requireReplicaSet } from './sync.ts'

@@ -1,12 +1,12 @@
 /** Reads a ReplicaSet and its owned, adoptable and related pods from the informer caches. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { getControllerOf } from '#client/controller/owner-references'
 import { isPodActive } from '#client/controller/pod-utils'
 import { computeOwnershipChanges, type OwnershipChange } from '#client/controller/ref-manager'
 import { type InformerCaches, orphanIndexKey } from '#protocol/cache'
 import type { Pod, ReplicaSet } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { countReplicaSetPods } from './counts.ts'
 import type { ReplicaControllerKind } from './kind.ts'
 

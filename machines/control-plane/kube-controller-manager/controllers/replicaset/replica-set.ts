@@ -4,12 +4,12 @@
  * `spec.replicas`, and writes a status with the counts from before that scaling.
  */
 import { setup } from 'xstate'
+import { initialContext } from '#actor-model/contract'
 import { createClaimingState } from '#client/controller/claiming'
 import { NO_EXPECTATIONS } from '#client/controller/expectations'
 import { createCreatingPodsState } from '#client/controller/pod-batches'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import { createReplicaSetActions } from './actions.ts'
 import { replicaSetGuards } from './guards.ts'
 import type { ReplicaControllerKind } from './kind.ts'

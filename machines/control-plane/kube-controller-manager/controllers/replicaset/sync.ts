@@ -1,13 +1,13 @@
 /** Context and event types of the ReplicaSet state machine. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import type { CallLostEvent } from '#actor-model/contract'
 import type { ControllerExpectations } from '#client/controller/expectations'
 import type { PodBatchState } from '#client/controller/pod-control'
 import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { apps, Pod, ReplicaSet } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import type { ReplicaSetPodCounts } from './counts.ts'
 
 export interface ReplicaSetSyncContext extends ObjectReconcilerInput, PodBatchState {

@@ -4,6 +4,7 @@
  */
 
 import { setup } from 'xstate'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#actor-model/contract'
 import type { ResourceQuota } from '#api/quota/usage'
 import { getFeatures } from '#api/versions/features'
 import { finishSync } from '#client/controller/sync'
@@ -17,7 +18,6 @@ import {
   type SyncRequested,
 } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { getResourcesLimitedByQuota, recomputeQuotaStatus } from './status.ts'
 
 interface Context extends ObjectReconcilerInput {

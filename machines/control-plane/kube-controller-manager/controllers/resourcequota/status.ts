@@ -1,10 +1,10 @@
 /** Computes the status of a ResourceQuota (`syncResourceQuota` in pkg/controller/resourcequota). */
 
+import type { SortedMap } from '#actor-model/base/sorted-map'
 import { addResourceLists, areResourceListsEqual, maskResourceList } from '#api/quota/resource-list'
 import { computeTotalQuotaUsage, getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
 import type { Features } from '#api/versions/features'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { listQuotaTrackedResources } from './kinds.ts'
 
 /** Returns the built-in resources that any entry of `spec.hard` applies to. */

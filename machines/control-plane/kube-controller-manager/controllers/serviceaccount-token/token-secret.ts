@@ -3,6 +3,7 @@
  * pkg/controller/serviceaccount/tokens_controller.go).
  */
 import { setup } from 'xstate'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#actor-model/contract'
 import { finishSync } from '#client/controller/sync'
 import {
   buildDeleteRequest,
@@ -17,7 +18,6 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { Secret, ServiceAccount } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import {
   getSecretServiceAccountName,
   isServiceAccountTokenSecret,

@@ -1,5 +1,6 @@
 /** Actions of the StatefulSet state machine. */
 
+import { call, closeChannel, createActionHelpers } from '#actor-model/contract'
 import { getFeatures, isEnabled } from '#api/versions/features'
 import type { ControllerRevision } from '#client/controller/history'
 import { buildOwnershipPatch } from '#client/controller/ref-manager'
@@ -16,7 +17,6 @@ import {
 } from '#client/requests'
 import { getSharedReflectorAddress } from '#protocol/cache'
 import type { StatefulSet } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers } from '#runtime/actor/contract'
 import { failStatefulPodTask, handlePodOrPvcOperationResponse, startNextStatefulPodBatch } from './batch.ts'
 import {
   applyStatefulSetPodOwnershipChange,

@@ -1,9 +1,9 @@
 /** Runs a batch of pod tasks concurrently. Each task has its own channel and runs its operations in order. */
 
+import { type ActionResult, call, send } from '#actor-model/contract'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
-import { type ActionResult, call, send } from '#runtime/actor/contract'
 import {
   buildPodOrPvcOperationFailureEvents,
   buildPodOrPvcOperationSuccessEvents,

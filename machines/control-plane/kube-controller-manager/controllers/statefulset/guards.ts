@@ -1,9 +1,9 @@
 /** Guards of the StatefulSet state machine. */
 
+import { createActionHelpers } from '#actor-model/contract'
 import { createClaimingGuards } from '#client/controller/claiming'
 import { type ControllerRevision, isEqualRevision } from '#client/controller/history'
 import { getErrorReason, isSuccessOrNotFound, isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/actor/contract'
 import { isStatefulPodBatchDone } from './batch.ts'
 import { isStatefulSetStatusUpToDate } from './status.ts'
 import {

@@ -6,11 +6,11 @@
  * The controller needs no expectations: pod names are deterministic, so a duplicate create fails with AlreadyExists.
  */
 import { setup } from 'xstate'
+import { initialContext } from '#actor-model/contract'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { createClaimingState } from '#client/controller/claiming'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/actor/contract'
 import { statefulSetActions } from './actions.ts'
 import { statefulSetGuards } from './guards.ts'
 import { EMPTY_SYNC_STATE, type StatefulSetSyncContext, type StatefulSetSyncEvent } from './sync.ts'

@@ -1,11 +1,11 @@
 /** Context and event types of the StatefulSet state machine. */
 
+import type { CallLostEvent } from '#actor-model/contract'
 import type { ControllerRevision } from '#client/controller/history'
 import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCacheResponse, InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { apps, Pod, StatefulSet } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/actor/contract'
 import type { PodOrPvcOperation, StatefulPodTask } from './operation.ts'
 import { findCurrentRevision, type UpdateRevisionChoice } from './revisions.ts'
 

@@ -1,7 +1,7 @@
 /** Messages between the taint eviction controller and its per-pod eviction actors. */
 
+import { defineChildActor, type Recipient } from '#actor-model/contract'
 import type { ControllerInput } from '#protocol/cache'
-import { defineChildActor, type Recipient } from '#runtime/actor/contract'
 
 export interface PodEvictionInput extends ControllerInput {
   /** The pod's key, `namespace/name`. */

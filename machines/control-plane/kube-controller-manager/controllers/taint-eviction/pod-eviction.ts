@@ -1,6 +1,15 @@
 /** Evicts one pod from a node with NoExecute taints (pkg/controller/tainteviction). */
 
 import { setup } from 'xstate'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  contextFromInput,
+  createActionHelpers,
+  type ProtocolEvent,
+  send,
+} from '#actor-model/contract'
 import { observePodGeneration } from '#api/meta/conditions'
 import { getFeatures } from '#api/versions/features'
 import { formatRfc3339 } from '#base/time/time'
@@ -15,15 +24,6 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import { declareWait } from '#protocol/causes'
 import type { Pod } from '#protocol/objects'
-import {
-  type CallLostEvent,
-  call,
-  closeChannel,
-  contextFromInput,
-  createActionHelpers,
-  type ProtocolEvent,
-  send,
-} from '#runtime/actor/contract'
 import type { PodEvictionInput, PodEvictionProtocol } from './messages.ts'
 
 interface Context extends PodEvictionInput {

@@ -3,11 +3,11 @@
  * are looked up by node, and re-evaluated only when taints, tolerations or their node change.
  */
 import { setup } from 'xstate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { type Address, createActionHelpers, type Effect, initialContext, send, spawn } from '#actor-model/contract'
 import { semanticEqual } from '#base/collections/equality'
 import type { CacheDelta, ControllerInput, InformerCache, InformerCacheChanged } from '#protocol/cache'
 import { type core, type Node, objectKey, type Pod } from '#protocol/objects'
-import { type Address, createActionHelpers, type Effect, initialContext, send, spawn } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { type PodEvictionInput, podEvictionActor, type TaintEvictionEndedEvent } from './messages.ts'
 import { getMinTolerationTimeMs, NO_EXECUTE } from './toleration-time.ts'
 

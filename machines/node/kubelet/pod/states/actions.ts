@@ -1,11 +1,11 @@
 /** The actions of the pod worker machine. */
 
+import { closeChannel, getMonotonicTime, send, setTimer } from '#actor-model/contract'
 import { observePodGeneration } from '#api/meta/conditions'
 import { getFeatures, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerStatus, ExecResult, ProbeResponse, RunPodSandboxResponse } from '#protocol/cri'
 import { containerKillerActor } from '#protocol/kubelet'
-import { closeChannel, getMonotonicTime, send, setTimer } from '#runtime/actor/contract'
 import { buildRejectedPodStatus } from '../../status/pod-status.ts'
 import { validateKernelHostname } from '../etc-files.ts'
 import { startPodVolumes, unmountPodVolumes } from '../persistent-volumes.ts'

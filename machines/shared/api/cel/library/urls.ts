@@ -1,7 +1,7 @@
 /** CEL URL functions, which parse like Go's net/url (k8s.io/apiserver/pkg/cel/library/urls.go). */
 
+import { tryCall } from '#actor-model/base/try-call'
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
-import { tryCall } from '#runtime/base/try-call'
 import type { CelLibrary } from '../engine.ts'
 
 class Url {

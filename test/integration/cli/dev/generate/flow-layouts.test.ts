@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest'
 import { addFlowLayouts, FLOW_LAYOUTS_PATH } from '#cli/dev/generate/flow-layouts'
-import { findBuiltInMachine } from '#cluster/statecharts/machine-name'
+import { findBuiltInMachine } from '#runtime/cluster/statecharts/machine-name'
 import { type LayoutCache, setLayoutCache } from '#runtime/diagrams/elk'
 import { layoutChartForm } from '#runtime/diagrams/statechart/fit'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import type { PersistentVolume, PersistentVolumeClaim } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 
 const DATABASE = `
 apiVersion: apps/v1

@@ -4,8 +4,8 @@
  */
 
 import { expect, test } from 'vitest'
+import { deriveRandom } from '#actor-model/contract'
 import type { EtcdResponse, RangeReply } from '#protocol/etcd'
-import { deriveRandom } from '#runtime/actor/contract'
 import { EtcdTestCluster, putRequest, rangeRequest } from '#test/support/etcd/test-cluster'
 import { sampleRows } from '#test/support/soak'
 

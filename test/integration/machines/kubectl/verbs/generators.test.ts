@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 const base = createCluster({ nodes: 1 })
 base.kubectl('create deployment web --image=example.com/my_app:1 --port=8080')

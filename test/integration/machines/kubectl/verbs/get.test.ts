@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { toJsonInteger } from '#base/encoding/int64'
-import { createCluster } from '#cluster/create'
 import { formatObject } from '#machines/kubectl/formats'
+import { createCluster } from '#runtime/cluster/create'
 
 const cluster = createCluster({ nodes: 1 })
 cluster.apply(`

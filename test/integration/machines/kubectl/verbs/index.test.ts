@@ -1,10 +1,10 @@
 /** What every verb prints without optional flags, and when it finds nothing. */
 
 import { describe, expect, test } from 'vitest'
-import { createCommandLine } from '#cluster/commands/kubectl-line'
-import { createCluster } from '#cluster/create'
 import { parseCommandLine } from '#machines/kubectl/command-line'
 import { VERBS } from '#machines/kubectl/verbs/index'
+import { createCommandLine } from '#runtime/cluster/commands/kubectl-line'
+import { createCluster } from '#runtime/cluster/create'
 import { EMPTY_RESULTS } from '#test/support/kubectl/empty-results'
 
 const cluster = createCluster({ nodes: 2, metricsServer: true })

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
-import { bgpSessionMachine } from '#addons/calico/bgp-session'
-import { birdMachine } from '#addons/calico/bird'
-import { buildUnclaimedBlock, IPAM_BLOCKS } from '#addons/calico/blocks'
-import { calicoNodeMachine } from '#addons/calico/calico-node'
-import { felixMachine } from '#addons/calico/felix'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { indexPodByIp, POD_IP_ANNOTATION } from '#client/network-policy/workload-endpoints'
+import { bgpSessionMachine } from '#machines/addons/calico/bgp-session'
+import { birdMachine } from '#machines/addons/calico/bird'
+import { buildUnclaimedBlock, IPAM_BLOCKS } from '#machines/addons/calico/blocks'
+import { calicoNodeMachine } from '#machines/addons/calico/calico-node'
+import { felixMachine } from '#machines/addons/calico/felix'
 import type { ApiObject, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const named = (name: string, rest = {}) => ({ metadata: { name, uid: name }, ...rest }) as ApiObject

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { corednsMachine } from '#addons/coredns/coredns'
+import { corednsMachine } from '#machines/addons/coredns/coredns'
 import type { DnsRecordType, DnsResponse } from '#protocol/network'
 import type { ApiObject } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

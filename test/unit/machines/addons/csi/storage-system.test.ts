@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { storageSystemMachine } from '#addons/csi/storage-system'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { storageSystemMachine } from '#machines/addons/csi/storage-system'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const start = (disk?: SortedMap<unknown>) => startMachine(storageSystemMachine, {}, 'storage/network', { disk })

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { flanneldMachine } from '#addons/flannel/flanneld'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { flanneldMachine } from '#machines/addons/flannel/flanneld'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const startFlanneld = () =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { GATEWAYS } from '#addons/ingress/gateway-api'
-import { gatewayRecorderMachine } from '#addons/ingress/gateway-recorder'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { GATEWAYS } from '#machines/addons/ingress/gateway-api'
+import { gatewayRecorderMachine } from '#machines/addons/ingress/gateway-recorder'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const changed = (resource: string, objects: Record<string, object>) => ({

@@ -1,8 +1,8 @@
 /** The expected values are facts of the Gateway API's specification and of its core conformance tests. */
 import { describe, expect, test } from 'vitest'
-import { GATEWAYS, HTTP_ROUTES, REFERENCE_GRANTS } from '#addons/ingress/gateway-api'
-import { listUnmodelledRouteFields } from '#addons/ingress/http-routing'
-import { toRoutedRequest } from '#addons/ingress/request'
+import { GATEWAYS, HTTP_ROUTES, REFERENCE_GRANTS } from '#machines/addons/ingress/gateway-api'
+import { listUnmodelledRouteFields } from '#machines/addons/ingress/http-routing'
+import { toRoutedRequest } from '#machines/addons/ingress/request'
 import { createService, type Stored, sendRequest, store } from './fixtures.ts'
 
 const HTTP = { name: 'http', protocol: 'HTTP', port: 80 }

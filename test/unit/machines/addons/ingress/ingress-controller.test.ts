@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { ingressControllerMachine } from '#addons/ingress/ingress-controller'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { ingressControllerMachine } from '#machines/addons/ingress/ingress-controller'
 import type { Packet } from '#protocol/packet'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { createTestPacket, findSentEvent, getPacketOutcome } from '#test/support/packets'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { findAnnotationGap } from '#addons/ingress/ingress-paths'
-import { INGRESS_CLASSES, INGRESSES, isIngressBackendPort } from '#addons/ingress/routing'
+import { findAnnotationGap } from '#machines/addons/ingress/ingress-paths'
+import { INGRESS_CLASSES, INGRESSES, isIngressBackendPort } from '#machines/addons/ingress/routing'
 import { createService, sendRequest, store } from './fixtures.ts'
 
 test.each([

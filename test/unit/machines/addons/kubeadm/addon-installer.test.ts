@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { addonInstallerMachine } from '#addons/kubeadm/addon-installer'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { addonInstallerMachine } from '#machines/addons/kubeadm/addon-installer'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const start = (disk?: SortedMap<unknown>) =>

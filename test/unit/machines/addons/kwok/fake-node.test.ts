@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createFakeNode } from '#addons/kwok/fake-node'
+import { createFakeNode } from '#machines/addons/kwok/fake-node'
 
 test('a fake node has the kwok labels, annotation and its own pod CIDR', () => {
   expect(createFakeNode('kwok-node', 258, { cpu: '32' })).toMatchObject({

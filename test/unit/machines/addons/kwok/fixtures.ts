@@ -1,9 +1,9 @@
 /** Nodes, pods and API responses for the kwok tests. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { ApiResponse } from '#protocol/api'
 import type { CacheDelta } from '#protocol/cache'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makePod } from '#test/support/make-pod'
 
 export const KWOK_INPUT = {

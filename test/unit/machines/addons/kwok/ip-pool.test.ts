@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { allocatePodIp, createPodIpPool, markPodIpUsed, releasePodIp } from '#addons/kwok/ip-pool'
+import { allocatePodIp, createPodIpPool, markPodIpUsed, releasePodIp } from '#machines/addons/kwok/ip-pool'
 
 test('allocation starts at the address written in the CIDR', () => {
   expect(allocatePodIp(createPodIpPool('10.0.0.1/24'))[0]).toBe('10.0.0.1')

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { kwokMachine } from '#addons/kwok/kwok'
+import { kwokMachine } from '#machines/addons/kwok/kwok'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   KWOK_INPUT,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { kwokLeaseMachine } from '#addons/kwok/lease'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { formatRfc3339Micro } from '#base/time/time'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { kwokLeaseMachine } from '#machines/addons/kwok/lease'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { KWOK_CLIENT, makeCallLost, makeErrorResponse, makeOkResponse } from './fixtures.ts'
 

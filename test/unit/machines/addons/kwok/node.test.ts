@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { kwokNodeMachine } from '#addons/kwok/node'
+import { kwokNodeMachine } from '#machines/addons/kwok/node'
 import type { Node } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {

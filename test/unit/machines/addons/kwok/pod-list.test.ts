@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { kwokPodListMachine } from '#addons/kwok/pod-list'
+import { kwokPodListMachine } from '#machines/addons/kwok/pod-list'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { KWOK_CLIENT, makeCallLost, makeKwokPod, makeListResponse, makeOkResponse } from './fixtures.ts'
 

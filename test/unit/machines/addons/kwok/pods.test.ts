@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { kwokPodsMachine } from '#addons/kwok/pods'
+import { kwokPodsMachine } from '#machines/addons/kwok/pods'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   KWOK_CLIENT,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { computeKwokBackoffMs, shouldRetryKwokRequest } from '#addons/kwok/retry'
+import { computeKwokBackoffMs, shouldRetryKwokRequest } from '#machines/addons/kwok/retry'
 import { makeErrorResponse, makeOkResponse } from './fixtures.ts'
 
 test('only transient API errors are retried', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { kwokctlScaleMachine } from '#addons/kwok/scale'
+import { kwokctlScaleMachine } from '#machines/addons/kwok/scale'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { KWOK_CLIENT, makeCallLost, makeErrorResponse, makeListResponse, makeNode, makeOkResponse } from './fixtures.ts'
 

@@ -6,7 +6,7 @@ import {
   type KwokPodStageQueue,
   removePodFromKwokStageQueue,
   requeueKwokPodStage,
-} from '#addons/kwok/stage-queue'
+} from '#machines/addons/kwok/stage-queue'
 import { makeKwokPod } from './fixtures.ts'
 
 const NODE_NETWORK = { hostIP: '192.168.0.5', podCIDR: undefined }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { kwokPlayerMachine } from '#addons/kwok/stage-worker'
+import { kwokPlayerMachine } from '#machines/addons/kwok/stage-worker'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { KWOK_CLIENT, makeCallLost, makeErrorResponse, makeKwokPod, makeOkResponse } from './fixtures.ts'
 

@@ -6,7 +6,7 @@ import {
   computeNodeHeartbeatDelayMs,
   matchKwokNodeStage,
   matchKwokPodStage,
-} from '#addons/kwok/stages'
+} from '#machines/addons/kwok/stages'
 import { KWOK_INPUT, makeKwokPod, makeNode, makeRunningNode } from './fixtures.ts'
 
 const AT = 1_767_225_600_000

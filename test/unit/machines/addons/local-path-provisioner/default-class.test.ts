@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { defaultStorageClassMachine } from '#addons/local-path-provisioner/default-class'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { defaultStorageClassMachine } from '#machines/addons/local-path-provisioner/default-class'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 

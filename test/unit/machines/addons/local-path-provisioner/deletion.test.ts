@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { localPathVolumeMachine } from '#addons/local-path-provisioner/deletion'
+import { localPathVolumeMachine } from '#machines/addons/local-path-provisioner/deletion'
 import type { PersistentVolume } from '#protocol/objects'
 import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

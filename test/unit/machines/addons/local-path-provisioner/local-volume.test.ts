@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { buildLocalPathVolume, validateLocalPathClaim } from '#addons/local-path-provisioner/local-volume'
+import { buildLocalPathVolume, validateLocalPathClaim } from '#machines/addons/local-path-provisioner/local-volume'
 import {
   makeClaim,
   makeStorageClass,

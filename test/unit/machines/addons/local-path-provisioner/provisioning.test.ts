@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { localPathClaimMachine, shouldProvisionLocalVolume } from '#addons/local-path-provisioner/provisioning'
+import { localPathClaimMachine, shouldProvisionLocalVolume } from '#machines/addons/local-path-provisioner/provisioning'
 import type { ApiObject } from '#protocol/objects'
 import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { logAgentMachine } from '#addons/logging/log-agent'
+import { logAgentMachine } from '#machines/addons/logging/log-agent'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const listed = {

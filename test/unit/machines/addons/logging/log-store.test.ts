@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { logStoreMachine } from '#addons/logging/log-store'
+import { logStoreMachine } from '#machines/addons/logging/log-store'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const push = (offset: number, ...texts: string[]) => ({

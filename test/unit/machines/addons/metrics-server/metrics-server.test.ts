@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { createMetricsApiResources } from '#addons/metrics-server/kinds'
-import { metricsServerMachine } from '#addons/metrics-server/metrics-server'
+import { createMetricsApiResources } from '#machines/addons/metrics-server/kinds'
+import { metricsServerMachine } from '#machines/addons/metrics-server/metrics-server'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { NodeMetrics, PodMetrics } from '#protocol/metrics'
 import type { ApiObject, Pod } from '#protocol/objects'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { routerMachine } from '#addons/router/router'
+import { routerMachine } from '#machines/addons/router/router'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { createTestPacket, getPacketOutcome } from '#test/support/packets'
 

@@ -1,5 +1,5 @@
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { IMPLEMENTED_ELSEWHERE } from '#protocol/cloud'
-import { SortedMap } from '#runtime/base/sorted-map'
 import type { MachineHarness } from '#test/support/machine-harness'
 import { CLOUD_ERROR, cloudResult, LOST } from '../helpers.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { clusterAutoscalerMachine } from '#cloud/cluster-autoscaler/cluster-autoscaler'
+import { deriveRandom } from '#actor-model/contract'
+import { clusterAutoscalerMachine } from '#machines/cloud/cluster-autoscaler/cluster-autoscaler'
 import type { ApiObject } from '#protocol/objects'
-import { deriveRandom } from '#runtime/actor/contract'
 import { expectFullCoverage } from '#test/support/machine-harness'
 import { CLOUD_ERROR, LOST } from '../helpers.ts'
 import {

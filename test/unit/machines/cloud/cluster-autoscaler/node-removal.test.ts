@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { nodeRemovalMachine } from '#cloud/cluster-autoscaler/node-removal'
+import { nodeRemovalMachine } from '#machines/cloud/cluster-autoscaler/node-removal'
 import type { ApiRequest } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
 import { expectFullCoverage, type MachineHarness, startMachine } from '#test/support/machine-harness'

@@ -1,17 +1,17 @@
 /** Runs the autoscaler's statechart against a scripted API server and cloud, in which time is a number. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { type CallEffect, toMilliseconds } from '#actor-model/contract'
 import { formatRfc3339 } from '#base/time/time'
-import { clusterAutoscalerMachine } from '#cloud/cluster-autoscaler/cluster-autoscaler'
-import type { AutoscalerContext } from '#cloud/cluster-autoscaler/context'
-import type { NodeRemovalInput } from '#cloud/cluster-autoscaler/node-removal-messages'
+import { clusterAutoscalerMachine } from '#machines/cloud/cluster-autoscaler/cluster-autoscaler'
+import type { AutoscalerContext } from '#machines/cloud/cluster-autoscaler/context'
+import type { NodeRemovalInput } from '#machines/cloud/cluster-autoscaler/node-removal-messages'
 import type { ApiRequest } from '#protocol/api'
 import type { RecordEventMessage, ReflectorInput } from '#protocol/cache'
 import type { CloudRequest } from '#protocol/cloud'
 import type { AutoscalerSettings } from '#protocol/cluster-autoscaler'
 import type { PoolInstance } from '#protocol/node-pool'
 import { type ApiObject, type core, type Node, objectKey, type Pod } from '#protocol/objects'
-import { type CallEffect, toMilliseconds } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
 
 export const START = 86_400_000

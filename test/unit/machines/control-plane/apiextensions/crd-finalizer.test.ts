@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { CRD_CLEANUP_FINALIZER, CRD_RESOURCE } from '#api/crd/crd'
-import { definitionDeletionMachine } from '#control-plane/apiextensions/crd-finalizer'
+import { definitionDeletionMachine } from '#machines/control-plane/apiextensions/crd-finalizer'
 import type { ApiRequest } from '#protocol/api'
 import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { ESTABLISHED_CONDITION, makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/support/fixtures/crd'

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#api/crd/crd'
-import { crdEstablishingController, definitionEstablishmentMachine } from '#control-plane/apiextensions/establishing'
+import {
+  crdEstablishingController,
+  definitionEstablishmentMachine,
+} from '#machines/control-plane/apiextensions/establishing'
 import { makeCaches, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { ESTABLISHED_CONDITION, makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/support/fixtures/crd'
 import { startMachine } from '#test/support/machine-harness'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { CrdNames, CustomResourceDefinition } from '#api/crd/crd'
-import { calculateCrdNamesAndConditions } from '#control-plane/apiextensions/names'
+import { calculateCrdNamesAndConditions } from '#machines/control-plane/apiextensions/names'
 import {
   ESTABLISHED_CONDITION,
   makeAcceptedCrdStatus,

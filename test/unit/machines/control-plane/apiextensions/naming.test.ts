@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#api/crd/crd'
-import { definitionNamingControllerMachine } from '#control-plane/apiextensions/naming'
+import { definitionNamingControllerMachine } from '#machines/control-plane/apiextensions/naming'
 import type { ApiRequest } from '#protocol/api'
 import { cacheFilledEvent, controllerInput } from '#test/support/fixtures/controllers'
 import { makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/support/fixtures/crd'

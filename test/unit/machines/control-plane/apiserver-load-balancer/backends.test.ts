@@ -5,7 +5,7 @@ import {
   isAnyBackendUp,
   recordBackendProbe,
   selectBackend,
-} from '#control-plane/apiserver-load-balancer/backends'
+} from '#machines/control-plane/apiserver-load-balancer/backends'
 
 const pool = createBackendPool(['a/1', 'a/2', 'a/3'])
 const probeRepeatedly = (times: number, ok: boolean, from = pool) => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { loadBalancerMachine } from '#control-plane/apiserver-load-balancer/load-balancer'
+import { loadBalancerMachine } from '#machines/control-plane/apiserver-load-balancer/load-balancer'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const user = { name: 'kubernetes-admin', groups: ['system:masters'] }

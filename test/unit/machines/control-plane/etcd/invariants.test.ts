@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { checkLeaderAppendOnly, findRaftViolations } from '#control-plane/etcd/invariants'
-import { appendLogEntries, createRaftLog, truncateLog } from '#control-plane/etcd/raft/log'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { checkLeaderAppendOnly, findRaftViolations } from '#machines/control-plane/etcd/invariants'
+import { appendLogEntries, createRaftLog, truncateLog } from '#machines/control-plane/etcd/raft/log'
 import { EtcdTestCluster, putRequest } from '#test/support/etcd/test-cluster'
 
 const healthyContexts = (): readonly EtcdMemberContext[] => {

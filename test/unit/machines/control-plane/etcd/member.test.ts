@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { etcdMachine } from '#control-plane/etcd/member'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { etcdMachine } from '#machines/control-plane/etcd/member'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
 import { putRequest, rangeRequest } from '#test/support/etcd/test-cluster'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -1,7 +1,7 @@
 /** Cluster-level tests of membership changes, disk loss and leadership transfer. */
 import { describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
-import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
+import { toNumericMemberId } from '#machines/control-plane/etcd/membership/identity'
 import type { RangeReply } from '#protocol/etcd'
 import type { EtcdMember, EtcdMembersReply, EtcdStatusReply } from '#protocol/etcd-admin'
 import { EtcdTestCluster, putRequest, rangeRequest } from '#test/support/etcd/test-cluster'

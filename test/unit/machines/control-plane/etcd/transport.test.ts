@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { toPendingEtcdRequest } from '#control-plane/etcd/pending-request'
-import { sendRaftMessages } from '#control-plane/etcd/transport'
-import { currentEventDeliveryMetadata } from '#runtime/actor/contract'
+import { currentEventDeliveryMetadata } from '#actor-model/contract'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { toPendingEtcdRequest } from '#machines/control-plane/etcd/pending-request'
+import { sendRaftMessages } from '#machines/control-plane/etcd/transport'
 
 const message = { type: 'MsgTimeoutNow', term: 3 } as const
 const from = (id: string) => ({ id, self: 'etcd/a' }) as EtcdMemberContext

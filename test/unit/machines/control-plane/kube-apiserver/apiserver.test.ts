@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { kubeApiserverMachine } from '#control-plane/kube-apiserver/apiserver'
+import { kubeApiserverMachine } from '#machines/control-plane/kube-apiserver/apiserver'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { KeyValue } from '#protocol/etcd'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { apiserverBootstrapMachine } from '#control-plane/kube-apiserver/bootstrap'
-import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import { apiserverBootstrapMachine } from '#machines/control-plane/kube-apiserver/bootstrap'
+import { EMPTY_WATCH_CACHE } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { PutRequest, TxnRequest } from '#protocol/etcd'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { makeWatchCache } from './fixtures.ts'

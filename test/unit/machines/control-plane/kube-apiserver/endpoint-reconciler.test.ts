@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { buildEndpointFields } from '#control-plane/kube-apiserver/bootstrap/server-objects'
-import { endpointReconcilerMachine } from '#control-plane/kube-apiserver/endpoint-reconciler'
+import { buildEndpointFields } from '#machines/control-plane/kube-apiserver/bootstrap/server-objects'
+import { endpointReconcilerMachine } from '#machines/control-plane/kube-apiserver/endpoint-reconciler'
 import type { TxnRequest } from '#protocol/etcd'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

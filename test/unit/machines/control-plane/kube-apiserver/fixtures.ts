@@ -1,11 +1,14 @@
 /** Fixtures for testing registry strategies and admission plugins. */
 
 import type { ResourceInfo } from '#api/schema/schema'
-import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
-import type { RegistryWriteAttempt, RegistryWriteOutcome } from '#control-plane/kube-apiserver/registry/attempt'
-import { findServedResource, getServedResources } from '#control-plane/kube-apiserver/served-resources'
-import { withoutResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
-import { buildWatchCache, type WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import { DEFAULT_APISERVER_FLAGS } from '#machines/control-plane/kube-apiserver/flags'
+import type {
+  RegistryWriteAttempt,
+  RegistryWriteOutcome,
+} from '#machines/control-plane/kube-apiserver/registry/attempt'
+import { findServedResource, getServedResources } from '#machines/control-plane/kube-apiserver/served-resources'
+import { withoutResourceVersion } from '#machines/control-plane/kube-apiserver/storage/versioner'
+import { buildWatchCache, type WatchCache } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { BUILT_IN_API } from '#test/support/profile'

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { withCustomResources } from '#api/schema/custom-resource'
 import {
   type HttpRequest,
@@ -6,10 +7,9 @@ import {
   type RoutedApiRequest,
   routeHttpRequest,
   toHttpResponse,
-} from '#control-plane/kube-apiserver/http'
-import { encodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/encode'
-import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#machines/control-plane/kube-apiserver/http'
+import { encodeProtobuf } from '#machines/control-plane/kube-apiserver/http/protobuf/encode'
+import { EMPTY_WATCH_CACHE } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 import { profile } from '#test/support/profile'
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import type { EvictionPdbCheckContext } from '#control-plane/kube-apiserver/handlers/disruption-claim'
-import { evictionInvariants } from '#control-plane/kube-apiserver/invariants'
-import type { WriteRequestContext } from '#control-plane/kube-apiserver/request/context'
+import { call } from '#actor-model/contract'
+import type { EvictionPdbCheckContext } from '#machines/control-plane/kube-apiserver/handlers/disruption-claim'
+import { evictionInvariants } from '#machines/control-plane/kube-apiserver/invariants'
+import type { WriteRequestContext } from '#machines/control-plane/kube-apiserver/request/context'
 import type { Invariant } from '#protocol/invariants'
-import { call } from '#runtime/actor/contract'
 
 const findViolations = <C>(machine: string, after: object, event: object): readonly string[] =>
   (evictionInvariants as unknown as readonly Invariant<C>[])

@@ -1,4 +1,4 @@
-import { apiRequestMachine } from '#control-plane/kube-apiserver/request'
+import { apiRequestMachine } from '#machines/control-plane/kube-apiserver/request'
 import { expectFullCoverage } from '#test/support/machine-harness'
 import creations from './request/create-cases.ts'
 import deletions from './request/delete-cases.ts'

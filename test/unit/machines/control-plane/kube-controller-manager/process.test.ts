@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import type { ControllerDescriptor } from '#client/controller/definition'
-import { builtInControllers } from '#control-plane/kube-controller-manager/controllers/index'
+import { builtInControllers } from '#machines/control-plane/kube-controller-manager/controllers/index'
 import {
   buildControllerManagerInput,
   describeControllerManagerActors,
-} from '#control-plane/kube-controller-manager/process'
+} from '#machines/control-plane/kube-controller-manager/process'
 import type { ReflectorInput } from '#protocol/cache'
 
 const descriptors: readonly ControllerDescriptor[] = [

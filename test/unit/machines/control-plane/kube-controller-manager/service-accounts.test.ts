@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { controllerAccountsMachine } from '#control-plane/kube-controller-manager/service-accounts'
+import { controllerAccountsMachine } from '#machines/control-plane/kube-controller-manager/service-accounts'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const start = () =>

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { bindingCycleMachine } from '#control-plane/kube-scheduler/binding/binding-cycle'
-import { evictionMachine } from '#control-plane/kube-scheduler/preemption/eviction'
-import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
-import { lintMachine } from '#runtime/engines/lint'
+import { bindingCycleMachine } from '#machines/control-plane/kube-scheduler/binding/binding-cycle'
+import { evictionMachine } from '#machines/control-plane/kube-scheduler/preemption/eviction'
+import { schedulerMachine } from '#machines/control-plane/kube-scheduler/scheduler'
+import { lintMachine } from '#runtime/actor-system/engines/lint'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
 import {
   createChangeEvent,

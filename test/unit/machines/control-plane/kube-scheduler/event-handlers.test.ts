@@ -1,7 +1,14 @@
 import { describe, expect, test } from 'vitest'
-import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
-import { handleInformerChanges, type SchedulerHandlerState } from '#control-plane/kube-scheduler/event-handlers'
-import { addUnschedulablePod, EMPTY_SCHEDULING_QUEUE, popNextPod } from '#control-plane/kube-scheduler/queue/queue'
+import { EMPTY_SCHEDULER_CACHE } from '#machines/control-plane/kube-scheduler/cache/cache'
+import {
+  handleInformerChanges,
+  type SchedulerHandlerState,
+} from '#machines/control-plane/kube-scheduler/event-handlers'
+import {
+  addUnschedulablePod,
+  EMPTY_SCHEDULING_QUEUE,
+  popNextPod,
+} from '#machines/control-plane/kube-scheduler/queue/queue'
 import { createChangeEvent, createListEvent, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const options = { profiles: [{ schedulerName: 'default-scheduler' }], at: 2_000 }

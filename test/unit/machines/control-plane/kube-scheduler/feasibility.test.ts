@@ -1,10 +1,10 @@
 /** Property test that compares the scheduler's feasibility decisions with a simple reference model. */
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { assumePod, type SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
-import { findHighestScoringNodes, runScorePlugins } from '#control-plane/kube-scheduler/framework/scoring'
+import { assumePod, type SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { findNodesThatFitPod, runPreFilterPlugins } from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import { findHighestScoringNodes, runScorePlugins } from '#machines/control-plane/kube-scheduler/framework/scoring'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 interface NodeModel {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { assumePod, forgetAssumedPod, upsertCachedNode } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { schedulerInvariants } from '#control-plane/kube-scheduler/invariants'
-import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
+import { assumePod, forgetAssumedPod, upsertCachedNode } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { schedulerInvariants } from '#machines/control-plane/kube-scheduler/invariants'
+import { schedulerMachine } from '#machines/control-plane/kube-scheduler/scheduler'
 import { createInitialSyncEvents, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { startMachine } from '#test/support/machine-harness'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { createSchedulerActorSpecs, getSchedulerRecorderAddress } from '#control-plane/kube-scheduler/process'
-import { SCHEDULER_WATCHED_RESOURCES } from '#control-plane/kube-scheduler/scheduling-cycle'
+import { createSchedulerActorSpecs, getSchedulerRecorderAddress } from '#machines/control-plane/kube-scheduler/process'
+import { SCHEDULER_WATCHED_RESOURCES } from '#machines/control-plane/kube-scheduler/scheduling-cycle'
 
 test('the scheduler starts before its reflectors', () => {
   const actors = createSchedulerActorSpecs('cp-1', 'kube-apiserver/cp-1').leading

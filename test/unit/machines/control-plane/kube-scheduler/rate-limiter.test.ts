@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createSchedulerRateLimiter, reserveRateLimitToken } from '#control-plane/kube-scheduler/rate-limiter'
+import { createSchedulerRateLimiter, reserveRateLimitToken } from '#machines/control-plane/kube-scheduler/rate-limiter'
 
 test('allows a burst, then limits requests to the configured QPS', () => {
   let limit = createSchedulerRateLimiter(50, 3)

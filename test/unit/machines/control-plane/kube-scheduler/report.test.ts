@@ -9,7 +9,7 @@ import {
   createScheduledEvent,
   hasPreemptionCondition,
   needsFailureStatusUpdate,
-} from '#control-plane/kube-scheduler/report'
+} from '#machines/control-plane/kube-scheduler/report'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const user = { name: 'system:kube-scheduler', groups: [] }

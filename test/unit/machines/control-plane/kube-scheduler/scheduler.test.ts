@@ -1,4 +1,4 @@
-import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
+import { schedulerMachine } from '#machines/control-plane/kube-scheduler/scheduler'
 import { expectFullCoverage } from '#test/support/machine-harness'
 import binding from './loop/binding.ts'
 import outside from './loop/extenders-and-permits.ts'

@@ -1,21 +1,21 @@
 import { describe, expect, test } from 'vitest'
-import { assumePod, upsertCachedNode } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
+import { assumePod, upsertCachedNode } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { findNodesThatFitPod, runPreFilterPlugins } from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
 import {
   addPodToQueue,
   EMPTY_SCHEDULING_QUEUE,
   popNextPod,
   type QueuedPod,
   type SchedulingQueue,
-} from '#control-plane/kube-scheduler/queue/queue'
+} from '#machines/control-plane/kube-scheduler/queue/queue'
 import {
   createSchedulerContext,
   getInFlightPod,
   scoreAndSelectHost,
   startSchedulingAttempt,
-} from '#control-plane/kube-scheduler/scheduling-cycle'
+} from '#machines/control-plane/kube-scheduler/scheduling-cycle'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const [queued, queue] = popNextPod(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('web'), 0)) as readonly [

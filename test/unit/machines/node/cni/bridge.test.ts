@@ -5,7 +5,7 @@ import {
   EMPTY_CNI_ATTACHMENTS,
   runCniAdd,
   runCniDel,
-} from '#node/cni/bridge'
+} from '#machines/node/cni/bridge'
 
 const network = createPodNetworkConfig({ subnet: '10.99.0.0/29' })
 const tiny = createPodNetworkConfig({ subnet: '10.99.4.0/30' })

@@ -5,8 +5,8 @@ import {
   EMPTY_IP_ALLOCATIONS,
   type IpAllocations,
   releaseContainerIps,
-} from '#node/cni/host-local'
-import type { IpRangeConfig } from '#node/cni/range-set'
+} from '#machines/node/cni/host-local'
+import type { IpRangeConfig } from '#machines/node/cni/range-set'
 
 const small: IpRangeConfig = { subnet: '10.99.0.0/29' }
 

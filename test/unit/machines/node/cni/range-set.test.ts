@@ -7,7 +7,7 @@ import {
   type IpRangeSet,
   iterateIpsRoundRobin,
   parseIpRangeSets,
-} from '#node/cni/range-set'
+} from '#machines/node/cni/range-set'
 
 const ip = (text: string): IpAddress => parseIpAddress(text) as IpAddress
 const createRangeSet = (...ranges: readonly IpRangeConfig[]): IpRangeSet =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { findImage, getImagePullDurationMs, getSimulatedImage } from '#node/container-runtime/images'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { findImage, getImagePullDurationMs, getSimulatedImage } from '#machines/node/container-runtime/images'
 import type { Image } from '#protocol/cri'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 test('each image has a distinct, stable digest', () => {
   const image = getSimulatedImage('nginx:1.27', [])

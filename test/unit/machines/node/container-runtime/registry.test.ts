@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createImagePullError } from '#node/container-runtime/registry'
+import { createImagePullError } from '#machines/node/container-runtime/registry'
 
 const errorPrefix = (image: string) =>
   `failed to pull and unpack image "${image}": failed to resolve reference "${image}": `

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { resolveFeatures } from '#api/versions/features'
-import { type KubeProxyInput, kubeProxyMachine } from '#node/kube-proxy/kube-proxy'
+import { type KubeProxyInput, kubeProxyMachine } from '#machines/node/kube-proxy/kube-proxy'
 import type { ApiObject } from '#protocol/objects'
 import { createPacket } from '#protocol/packet'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const at = 1_000_000

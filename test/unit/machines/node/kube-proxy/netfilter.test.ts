@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { netfilterMachine } from '#node/kube-proxy/netfilter'
-import { EMPTY_PROXY_RULES, replaceServiceRules } from '#node/kube-proxy/rules'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { netfilterMachine } from '#machines/node/kube-proxy/netfilter'
+import { EMPTY_PROXY_RULES, replaceServiceRules } from '#machines/node/kube-proxy/rules'
 import type { EndpointSlice, Service } from '#protocol/objects'
 import { createPacket } from '#protocol/packet'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const [client, server, self] = ['traffic/network/1', 'container/node-1/web', 'netfilter/node-1']

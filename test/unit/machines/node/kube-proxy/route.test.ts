@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { EMPTY_BALANCER_STATE } from '#node/kube-proxy/balancer'
-import type { NetfilterConfig } from '#node/kube-proxy/config'
-import { routeConnection } from '#node/kube-proxy/route'
-import { EMPTY_PROXY_RULES, replaceServiceRules } from '#node/kube-proxy/rules'
+import { EMPTY_BALANCER_STATE } from '#machines/node/kube-proxy/balancer'
+import type { NetfilterConfig } from '#machines/node/kube-proxy/config'
+import { routeConnection } from '#machines/node/kube-proxy/route'
+import { EMPTY_PROXY_RULES, replaceServiceRules } from '#machines/node/kube-proxy/rules'
 import type { Connection } from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
 

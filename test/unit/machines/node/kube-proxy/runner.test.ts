@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { createProxySyncTokenBucket, getProxySyncTokenWaitMs, takeProxySyncToken } from '#node/kube-proxy/runner'
+import {
+  createProxySyncTokenBucket,
+  getProxySyncTokenWaitMs,
+  takeProxySyncToken,
+} from '#machines/node/kube-proxy/runner'
 
 test('allows a burst of two syncs and delays the third until a token is available', () => {
   const once = takeProxySyncToken(createProxySyncTokenBucket(0), 0)

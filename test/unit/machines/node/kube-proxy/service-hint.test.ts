@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { describeUndeclaredTarget } from '#node/kube-proxy/service-hint'
+import { describeUndeclaredTarget } from '#machines/node/kube-proxy/service-hint'
 import type { NetworkHop } from '#protocol/packet'
 import { appPod } from '#test/support/network-policies'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createKubeletDependencies, createNodeUser, spawnKubeletComponents } from '#node/kubelet/components'
+import { createKubeletDependencies, createNodeUser, spawnKubeletComponents } from '#machines/node/kubelet/components'
 
 const INPUT = {
   node: 'n',

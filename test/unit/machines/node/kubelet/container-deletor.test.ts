@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { containerDeletorMachine } from '#node/kubelet/container-deletor'
+import { containerDeletorMachine } from '#machines/node/kubelet/container-deletor'
 import { callLostEvent, criFailure, criResponse } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { containerKillerMachine } from '#node/kubelet/container-killer'
+import { containerKillerMachine } from '#machines/node/kubelet/container-killer'
 import type { core } from '#protocol/objects'
 import {
   callLostEvent,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { evictionManagerMachine } from '#node/kubelet/eviction-manager'
+import { evictionManagerMachine } from '#machines/node/kubelet/eviction-manager'
 import {
   callLostEvent,
   createContainerStatus,

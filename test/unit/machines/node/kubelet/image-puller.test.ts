@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { imagePullerMachine } from '#node/kubelet/image-puller'
+import { imagePullerMachine } from '#machines/node/kubelet/image-puller'
 import { callLostEvent, criFailure, criResponse, NGINX_IMAGE, START_TIME_MS } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

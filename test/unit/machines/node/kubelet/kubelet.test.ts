@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { resolveFeatures } from '#api/versions/features'
-import { kubeletMachine } from '#node/kubelet/kubelet'
+import { kubeletMachine } from '#machines/node/kubelet/kubelet'
 import type { ApiObject, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   apiFailure,
   apiSuccess,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nodeLeaseMachine } from '#node/kubelet/node-lease'
+import { nodeLeaseMachine } from '#machines/node/kubelet/node-lease'
 import { apiFailure, apiSuccess, callLostEvent, KUBELET_DEPENDENCIES } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

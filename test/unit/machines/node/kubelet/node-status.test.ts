@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { buildNodeConditions } from '#node/kubelet/node/node-object'
-import { nodeStatusMachine } from '#node/kubelet/node-status'
-import { housekeeping, setTimer } from '#runtime/actor/contract'
+import { housekeeping, setTimer } from '#actor-model/contract'
+import { buildNodeConditions } from '#machines/node/kubelet/node/node-object'
+import { nodeStatusMachine } from '#machines/node/kubelet/node-status'
 import {
   apiFailure,
   apiSuccess,

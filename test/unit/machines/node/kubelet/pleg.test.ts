@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { plegMachine } from '#node/kubelet/pleg'
+import { plegMachine } from '#machines/node/kubelet/pleg'
 import {
   callLostEvent,
   createContainerStatus,

@@ -6,8 +6,8 @@ import {
   podUpdateNeedsSync,
   sendFullRelistToWorkers,
   storeRuntimePods,
-} from '#node/kubelet/pod-manager'
-import { EMPTY_POD_MANAGER_STATE, type PodManagerState } from '#node/kubelet/pod-manager-state'
+} from '#machines/node/kubelet/pod-manager'
+import { EMPTY_POD_MANAGER_STATE, type PodManagerState } from '#machines/node/kubelet/pod-manager-state'
 import type { Node, Pod } from '#protocol/objects'
 import {
   createContainerStatus,

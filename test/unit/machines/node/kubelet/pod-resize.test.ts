@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
-import { podResizeMachine } from '#node/kubelet/pod-resize'
+import { podResizeMachine } from '#machines/node/kubelet/pod-resize'
 import { KUBELET_DEPENDENCIES, makePendingPod } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { getSentEvents } from './worker/helpers.ts'

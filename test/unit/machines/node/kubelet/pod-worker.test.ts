@@ -1,4 +1,4 @@
-import { podWorkerMachine } from '#node/kubelet/pod-worker'
+import { podWorkerMachine } from '#machines/node/kubelet/pod-worker'
 import { expectFullCoverage } from '#test/support/machine-harness'
 import configured from './worker/configuration.ts'
 import images from './worker/images.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { getDelayToNextProbeMs } from '#node/kubelet/probe/probe-state'
-import { probeWorkerMachine } from '#node/kubelet/probe-worker'
+import { getDelayToNextProbeMs } from '#machines/node/kubelet/probe/probe-state'
+import { probeWorkerMachine } from '#machines/node/kubelet/probe-worker'
 import type { ProbeKind } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import {

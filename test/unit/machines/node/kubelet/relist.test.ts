@@ -5,7 +5,7 @@ import {
   buildRelistNotifications,
   EMPTY_PENDING_RELIST,
   getPodKeyFromWorkerAddress,
-} from '#node/kubelet/relist'
+} from '#machines/node/kubelet/relist'
 import type { ContainerEvent } from '#protocol/cri'
 import { createContainerStatus, createExitedContainer, createSandboxStatus } from '#test/support/fixtures/kubelet'
 

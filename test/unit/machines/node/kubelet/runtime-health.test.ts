@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { runtimeHealthMachine } from '#node/kubelet/runtime-health'
+import { runtimeHealthMachine } from '#machines/node/kubelet/runtime-health'
 import { callLostEvent, criFailure, criResponse, START_TIME_MS } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { shutdownManagerMachine } from '#node/kubelet/shutdown-manager'
+import { shutdownManagerMachine } from '#machines/node/kubelet/shutdown-manager'
 import { makePendingPod } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

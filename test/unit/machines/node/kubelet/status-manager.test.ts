@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { statusManagerMachine } from '#node/kubelet/status-manager'
+import { statusManagerMachine } from '#machines/node/kubelet/status-manager'
 import type { core, Pod } from '#protocol/objects'
 import {
   apiFailure,

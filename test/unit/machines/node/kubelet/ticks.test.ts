@@ -4,7 +4,7 @@ import {
   getDelayToNextKubeletTickMs,
   getDelayToNextTickMs,
   hasKubeletTickBetween,
-} from '#node/kubelet/ticks'
+} from '#machines/node/kubelet/ticks'
 
 test('ticks come at whole seconds from the start', () => {
   expect(getDelayToNextKubeletTickMs(250, 1_000)).toBe(250)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { discoverCustomResources, mergeDiscoveredResources, toDiscoveredResources } from '#client/discovery'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makeCrd, makeObject, WIDGETS } from '#test/support/fixtures/controllers'
 
 test('returns one entry per resource, in its first version', () => {

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { call, type Effect } from '#actor-model/contract'
 import { createInformerCache } from '#client/cache/store'
 import {
   findRelistViolation,
@@ -11,8 +13,6 @@ import { leaderElectorMachine } from '#client/leader-election/leader-elector'
 import { buildDeleteRequest } from '#client/requests'
 import type { WatchChange } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { call, type Effect } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { startMachine } from '#test/support/machine-harness'
 import { errorResponse, okResponse } from './response-fixtures.ts'
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCache } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 const createCache = (...keys: string[]): InformerCache => {
   const objects = keys.map(

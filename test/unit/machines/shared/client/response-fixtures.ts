@@ -1,7 +1,8 @@
 /** API server responses for tests that step a machine manually. */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export const okResponse = (object: unknown = {}): ApiResponse => ({
   type: 'api.response',

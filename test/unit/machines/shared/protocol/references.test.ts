@@ -1,13 +1,5 @@
 /** Each `@ts-expect-error` is a test: `npm run types` fails if the line compiles. */
 import { expect, expectTypeOf, test } from 'vitest'
-import { readContext } from '#cluster-core/queries/actor-context'
-import { createHostServiceUnit, STATIC_POD_RESTART_POLICY } from '#cluster-core/topology/topology'
-import type { KubeletContext } from '#node/kubelet/kubelet'
-import type { ApiServerAddress } from '#protocol/api'
-import { type ReflectorProtocol, reflectorActor } from '#protocol/cache'
-import { getRuntimeAddress } from '#protocol/container-runtimes'
-import { containerDeletorActor, kubeletActor, plegActor, podWorkerActor, probeWorkerActor } from '#protocol/kubelet'
-import type { ContainerProtocol } from '#protocol/workload'
 import {
   call,
   createActionHelpers,
@@ -20,8 +12,16 @@ import {
   send,
   spawn,
   spawnProcess,
-} from '#runtime/actor/contract'
+} from '#actor-model/contract'
+import type { KubeletContext } from '#machines/node/kubelet/kubelet'
+import type { ApiServerAddress } from '#protocol/api'
+import { type ReflectorProtocol, reflectorActor } from '#protocol/cache'
+import { getRuntimeAddress } from '#protocol/container-runtimes'
+import { containerDeletorActor, kubeletActor, plegActor, podWorkerActor, probeWorkerActor } from '#protocol/kubelet'
+import type { ContainerProtocol } from '#protocol/workload'
 import { ActorSystem } from '#runtime/actor-system/actor-system'
+import { readContext } from '#runtime/cluster-state/queries/actor-context'
+import { createHostServiceUnit, STATIC_POD_RESTART_POLICY } from '#runtime/cluster-state/topology/topology'
 
 const kubelet = kubeletActor.at('node-1')
 const runtime = getRuntimeAddress('node-1', 'containerd')

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { choose, send, setTimer, spawn } from '#runtime/actor/contract'
+import { choose, send, setTimer, spawn } from '#actor-model/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 import { createLeaseSystem } from '#test/support/systems/sample-systems'
 import { createSeededDriver } from '#test/support/systems/seeded-driver'

@@ -1,8 +1,8 @@
 /** The XState setup shared by all states of the Deployment machine. */
 import { setup } from 'xstate'
+import { withCreateStateConfig } from '#actor-model/contract'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { withCreateStateConfig } from '#runtime/actor/contract'
 import { deploymentActions } from '../actions.ts'
 import { deploymentGuards } from '../guards.ts'
 import type { DeploymentSyncContext, DeploymentSyncEvent } from '../sync.ts'

@@ -1,9 +1,9 @@
 /** Actions of the node health machine. */
 
+import { call, closeChannel, send } from '#actor-model/contract'
 import { recordEvent } from '#client/controller/sync'
 import { buildGetRequest, buildPatchRequest, buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 import type { Node, Pod } from '#protocol/objects'
-import { call, closeChannel, send } from '#runtime/actor/contract'
 import { markNodeConditionsUnknown } from '../conditions.ts'
 import { getBetaLabelUpdates } from '../labels.ts'
 import { filterReadyPods, markPodNotReady } from '../pods.ts'

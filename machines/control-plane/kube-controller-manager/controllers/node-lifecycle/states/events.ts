@@ -1,8 +1,8 @@
 /** The context, events and action helpers of the node health machine. */
 
+import { type CallLostEvent, createActionHelpers, type ProtocolEvent } from '#actor-model/contract'
 import type { ApiResponse } from '#protocol/api'
 import type { Pod } from '#protocol/objects'
-import { type CallLostEvent, createActionHelpers, type ProtocolEvent } from '#runtime/actor/contract'
 import type { NodeHealthInput, NodeHealthProtocol } from '../messages.ts'
 import type { NoExecuteTaintAction, TaintChange } from '../taints.ts'
 

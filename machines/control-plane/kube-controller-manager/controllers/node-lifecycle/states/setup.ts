@@ -1,7 +1,7 @@
 /** The XState setup shared by the regions of the node health machine. */
 import { setup } from 'xstate'
+import { deriveRandom, withCreateStateConfig } from '#actor-model/contract'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
-import { deriveRandom, withCreateStateConfig } from '#runtime/actor/contract'
 import type { NodeHealthInput } from '../messages.ts'
 import { nodeHealthActions } from './actions.ts'
 import { delay, type NodeHealthContext, type NodeHealthEvent } from './events.ts'

@@ -1,8 +1,8 @@
 import { assert, expect, onTestFinished, test, vi } from 'vitest'
 import type { EventObject } from 'xstate'
-import { createCluster } from '#cluster/create'
 import { MachineCrashedError } from '#runtime/actor-system/actor-system'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { createCluster } from '#runtime/cluster/create'
 
 const [SERVER, CLIENT] = ['kube-apiserver/cp-1', 'client/workstation']
 const user = { name: 'admin', groups: ['system:masters', 'system:authenticated'] }

@@ -1,8 +1,8 @@
 /** Tests malformed and oversized requests. The expected responses are those of kube-apiserver 1.32.3. */
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { decodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/decode'
-import { PROTOBUF_MEDIA_TYPE } from '#control-plane/kube-apiserver/http/protobuf/messages'
+import { decodeProtobuf } from '#machines/control-plane/kube-apiserver/http/protobuf/decode'
+import { PROTOBUF_MEDIA_TYPE } from '#machines/control-plane/kube-apiserver/http/protobuf/messages'
 import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 
 const CONFIGMAPS = '/api/v1/namespaces/default/configmaps'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 
 const HINT = 'the simulated Kubernetes version is 1.32'

@@ -5,20 +5,24 @@ import {
   type SchedulerCache,
   upsertCachedNode,
   upsertCachedPod,
-} from '#control-plane/kube-scheduler/cache/cache'
-import type { ExistingNodeInfo } from '#control-plane/kube-scheduler/cache/node-info'
-import { getOrderedNodeList, listNodesInOrder, NO_NODE_INDEX } from '#control-plane/kube-scheduler/cache/node-list'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
+} from '#machines/control-plane/kube-scheduler/cache/cache'
+import type { ExistingNodeInfo } from '#machines/control-plane/kube-scheduler/cache/node-info'
+import {
+  getOrderedNodeList,
+  listNodesInOrder,
+  NO_NODE_INDEX,
+} from '#machines/control-plane/kube-scheduler/cache/node-list'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { findNodesThatFitPod, runPreFilterPlugins } from '#machines/control-plane/kube-scheduler/framework/find-nodes'
 import {
   CachedPluginResultsByNode,
   computePodSchedulingSignature,
   createPluginResultCacheLookup,
   PerNodePluginResultCache,
-} from '#control-plane/kube-scheduler/framework/node-results'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
-import { getFrameworkForProfile } from '#control-plane/kube-scheduler/framework/registry'
-import { runScorePlugins } from '#control-plane/kube-scheduler/framework/scoring'
+} from '#machines/control-plane/kube-scheduler/framework/node-results'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
+import { getFrameworkForProfile } from '#machines/control-plane/kube-scheduler/framework/registry'
+import { runScorePlugins } from '#machines/control-plane/kube-scheduler/framework/scoring'
 import type { Node, Pod } from '#protocol/objects'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 

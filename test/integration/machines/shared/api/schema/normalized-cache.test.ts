@@ -8,8 +8,8 @@ import {
 } from '#api/schema/normalized-cache'
 import { findResourceByName, type ResourceInfo, type Schema } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
-import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
+import { createCluster } from '#runtime/cluster/create'
 import { profile } from '#test/support/profile'
 
 const getResourceInfo = (name: string): ResourceInfo => findResourceByName(profile, name) as ResourceInfo

@@ -1,7 +1,7 @@
 /** The expected messages are from kube-apiserver 1.32.3. */
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import type { ApiResponse } from '#protocol/api'
+import { createCluster } from '#runtime/cluster/create'
 
 const base = createCluster({ nodes: 0 })
 base.run('5s')

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { cloudNodeLifecycleControllerMachine } from '#cloud/cloud-controller-manager/node-lifecycle/controller'
+import { cloudNodeLifecycleControllerMachine } from '#machines/cloud/cloud-controller-manager/node-lifecycle/controller'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { cloudResult, expectStep } from '../../helpers.ts'
 import { changed, failCloudCall, failRequest, INPUT, makeObject, OK } from '../fixtures.ts'

@@ -1,6 +1,6 @@
 import { describe, test } from 'vitest'
-import { cloudNodeAddressControllerMachine } from '#cloud/cloud-controller-manager/node/address-controller'
-import { cloudNodeMachine } from '#cloud/cloud-controller-manager/node/cloud-node'
+import { cloudNodeAddressControllerMachine } from '#machines/cloud/cloud-controller-manager/node/address-controller'
+import { cloudNodeMachine } from '#machines/cloud/cloud-controller-manager/node/cloud-node'
 import { PROVIDED_NODE_IP_ANNOTATION, UNINITIALIZED_TAINT } from '#protocol/cloud'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { expectStep } from '../../helpers.ts'

@@ -1,5 +1,5 @@
 import { test } from 'vitest'
-import { nodeRouteControllerMachine } from '#cloud/cloud-controller-manager/route/controller'
+import { nodeRouteControllerMachine } from '#machines/cloud/cloud-controller-manager/route/controller'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { CLOUD_ERROR, cloudResult, expectStep, LOST } from '../../helpers.ts'
 import { changed, failCloudCall, INPUT, makeObject, OK } from '../fixtures.ts'

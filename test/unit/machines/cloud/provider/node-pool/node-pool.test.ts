@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nodePoolMachine } from '#cloud/provider/node-pool/node-pool'
+import { nodePoolMachine } from '#machines/cloud/provider/node-pool/node-pool'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { expectStep } from '../../helpers.ts'
 

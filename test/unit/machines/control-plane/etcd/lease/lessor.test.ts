@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { grantLease, lookupLease, NO_ETCD_LEASES } from '#control-plane/etcd/lease/leases'
+import { grantLease, lookupLease, NO_ETCD_LEASES } from '#machines/control-plane/etcd/lease/leases'
 import {
   computeExpiryCheckDelayMs,
   EMPTY_LESSOR,
@@ -9,7 +9,7 @@ import {
   promoteLessor,
   removeLeaseExpiry,
   renewLease,
-} from '#control-plane/etcd/lease/lessor'
+} from '#machines/control-plane/etcd/lease/lessor'
 
 const leases = grantLease(grantLease(NO_ETCD_LEASES, 1, 10), 2, 60)
 const lease = lookupLease(leases, 1) as NonNullable<ReturnType<typeof lookupLease>>

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { applyAlarmRequest, checkEtcdAlarms, computeEtcdBackendQuotaCost } from '#control-plane/etcd/maintenance/alarms'
+import {
+  applyAlarmRequest,
+  checkEtcdAlarms,
+  computeEtcdBackendQuotaCost,
+} from '#machines/control-plane/etcd/maintenance/alarms'
 import type { AlarmRequest } from '#protocol/etcd-admin'
 import type { RaftWriteRequest } from '#protocol/raft'
 

@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest'
-import { applyRaftProposal, EMPTY_ETCD_REPLICATED_STATE, type EtcdReplicatedState } from '#control-plane/etcd/apply'
-import { hashStoreAtRevision } from '#control-plane/etcd/maintenance/hash'
+import {
+  applyRaftProposal,
+  EMPTY_ETCD_REPLICATED_STATE,
+  type EtcdReplicatedState,
+} from '#machines/control-plane/etcd/apply'
+import { hashStoreAtRevision } from '#machines/control-plane/etcd/maintenance/hash'
 import type { RaftWriteRequest } from '#protocol/raft'
 
 const applyAll = (requests: readonly RaftWriteRequest[]): EtcdReplicatedState =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkGrpcMessageSize, checkRaftRequestSize } from '#control-plane/etcd/maintenance/limits'
+import { checkGrpcMessageSize, checkRaftRequestSize } from '#machines/control-plane/etcd/maintenance/limits'
 import type { PutRequest } from '#protocol/etcd'
 
 const put = (bytes: number, key = 'k'): PutRequest => ({ type: 'etcd.Put', key, value: 'x'.repeat(bytes) })

@@ -1,9 +1,9 @@
 /** Tests of bootstrapping, joining a cluster and the learner role. */
 import { describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { etcdMachine } from '#control-plane/etcd/member'
-import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { etcdMachine } from '#machines/control-plane/etcd/member'
+import { toNumericMemberId } from '#machines/control-plane/etcd/membership/identity'
 import type { RaftEntry, RaftMember } from '#protocol/raft'
 import { putRequest, rangeRequest } from '#test/support/etcd/test-cluster'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'

@@ -1,9 +1,9 @@
 /** Fixtures for etcd member tests: members in each role, events and accessors. */
 import type { EventObject } from 'xstate'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { etcdMachine } from '#control-plane/etcd/member'
+import type { Effect } from '#actor-model/contract'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { etcdMachine } from '#machines/control-plane/etcd/member'
 import type { MsgApp, RaftEntry, RaftMessage } from '#protocol/raft'
-import type { Effect } from '#runtime/actor/contract'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
 
 export type MemberHarness = MachineHarness<EtcdMemberContext>

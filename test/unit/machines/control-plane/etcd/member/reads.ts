@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
-import { etcdMachine } from '#control-plane/etcd/member'
+import { etcdMachine } from '#machines/control-plane/etcd/member'
 import { createEtcdMachineWithBug } from '#test/support/etcd/injectable-bugs'
 import { rangeRequest } from '#test/support/etcd/test-cluster'
 import { startMachine } from '#test/support/machine-harness'

@@ -1,8 +1,8 @@
 /** Tests of the initial election tick advance. */
 import { describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
-import { etcdMachine } from '#control-plane/etcd/member'
-import { getElectionDeadline } from '#control-plane/etcd/raft/election'
+import { etcdMachine } from '#machines/control-plane/etcd/member'
+import { getElectionDeadline } from '#machines/control-plane/etcd/raft/election'
 import { startMachine } from '#test/support/machine-harness'
 import {
   buildEvent,

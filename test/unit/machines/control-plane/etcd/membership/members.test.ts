@@ -5,14 +5,14 @@ import {
   getMemberAddress,
   peerUrlToAddress,
   toNumericMemberId,
-} from '#control-plane/etcd/membership/identity'
+} from '#machines/control-plane/etcd/membership/identity'
 import {
   applyMembershipChange,
   EMPTY_MEMBERSHIP,
   listEtcdMembers,
   validateConfigurationChange,
   withInitialMember,
-} from '#control-plane/etcd/membership/members'
+} from '#machines/control-plane/etcd/membership/members'
 import type { ResolvedMemberAddRequest } from '#protocol/raft'
 
 const three = ['etcd/cp-1', 'etcd/cp-2', 'etcd/cp-3'].reduce(withInitialMember, EMPTY_MEMBERSHIP)

@@ -1,15 +1,15 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
+import { toNumericMemberId } from '#machines/control-plane/etcd/membership/identity'
 import {
   applyMembershipChange,
   type ClusterMembership,
   EMPTY_MEMBERSHIP,
   getVoterIds,
   withInitialMember,
-} from '#control-plane/etcd/membership/members'
-import * as reconfigCheck from '#control-plane/etcd/membership/reconfig-check'
-import { quorumSize } from '#control-plane/etcd/raft/quorum'
+} from '#machines/control-plane/etcd/membership/members'
+import * as reconfigCheck from '#machines/control-plane/etcd/membership/reconfig-check'
+import { quorumSize } from '#machines/control-plane/etcd/raft/quorum'
 
 const ids = (count: number): string[] => Array.from({ length: count }, (_, i) => `etcd/cp-${i + 1}`)
 const cluster = (count: number): ClusterMembership => ids(count).reduce(withInitialMember, EMPTY_MEMBERSHIP)

@@ -1,8 +1,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { MAX_GRPC_MESSAGE_BYTES } from '#control-plane/etcd/maintenance/limits'
-import { computeWatchEventSize, computeWatchResponseOverhead } from '#control-plane/etcd/maintenance/protobuf-size'
-import { fragmentWatchResponse } from '#control-plane/etcd/mvcc/fragments'
+import { MAX_GRPC_MESSAGE_BYTES } from '#machines/control-plane/etcd/maintenance/limits'
+import {
+  computeWatchEventSize,
+  computeWatchResponseOverhead,
+} from '#machines/control-plane/etcd/maintenance/protobuf-size'
+import { fragmentWatchResponse } from '#machines/control-plane/etcd/mvcc/fragments'
 import type { EtcdWatchEvent, EtcdWatchResponse } from '#protocol/etcd'
 
 const put = (bytes: number, modRevision = 7): EtcdWatchEvent => ({

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { NO_ETCD_LEASES } from '#control-plane/etcd/lease/leases'
+import { NO_ETCD_LEASES } from '#machines/control-plane/etcd/lease/leases'
 import {
   checkReadRevision,
   compactMvccStore,
@@ -8,8 +8,13 @@ import {
   type MvccStore,
   toEtcdKeyBounds,
   visitKeyRange,
-} from '#control-plane/etcd/mvcc/store'
-import { beginTransaction, commitTransaction, deleteKeyRange, putKey } from '#control-plane/etcd/mvcc/transaction'
+} from '#machines/control-plane/etcd/mvcc/store'
+import {
+  beginTransaction,
+  commitTransaction,
+  deleteKeyRange,
+  putKey,
+} from '#machines/control-plane/etcd/mvcc/transaction'
 
 type Write = readonly [key: string, value: number | undefined]
 const applyWrites = (store: MvccStore, writes: readonly Write[]): MvccStore =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { validateKvRequest } from '#control-plane/etcd/mvcc/validate'
+import { validateKvRequest } from '#machines/control-plane/etcd/mvcc/validate'
 import type { TxnOperation, TxnRequest } from '#protocol/etcd'
 
 const put = (key: string, rest: object = {}): TxnOperation => ({ type: 'etcd.Put', key, value: 'v', ...rest })

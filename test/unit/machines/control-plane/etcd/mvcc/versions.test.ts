@@ -6,7 +6,7 @@ import {
   forEachKeyVersion,
   getKeyAtRevision,
   type KeyHistory,
-} from '#control-plane/etcd/mvcc/versions'
+} from '#machines/control-plane/etcd/mvcc/versions'
 import type { KeyValue } from '#protocol/etcd'
 
 /** Versions at every second revision, including tombstones, and enough to fill several chunks. */

@@ -11,7 +11,7 @@ import {
   isKeyInBounds,
   removeWatcher,
   toWatchEvent,
-} from '#control-plane/etcd/mvcc/watch'
+} from '#machines/control-plane/etcd/mvcc/watch'
 import { type EtcdWatchRequest, getPrefixRangeEnd } from '#protocol/etcd'
 
 const watcher = (stream: number, rest: Partial<EtcdWatchRequest>) =>

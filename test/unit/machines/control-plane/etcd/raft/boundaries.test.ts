@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { adjustElectionTimerForPause } from '#control-plane/etcd/raft/election'
+import { adjustElectionTimerForPause } from '#machines/control-plane/etcd/raft/election'
 import {
   appendLogEntries,
   compactLog,
   createRaftLog,
   findConflictByTerm,
   getLogEntry,
-} from '#control-plane/etcd/raft/log'
+} from '#machines/control-plane/etcd/raft/log'
 
 const entries = (...indexes: number[]) => indexes.map((index) => ({ index, term: 2, data: undefined }))
 

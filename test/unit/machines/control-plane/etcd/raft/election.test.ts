@@ -8,7 +8,7 @@ import {
   isWithinLeaderLease,
   randomizeElectionTicks,
   resetElectionTimer,
-} from '#control-plane/etcd/raft/election'
+} from '#machines/control-plane/etcd/raft/election'
 
 const clock = { resetAt: 0, ticks: 10, tickedAt: 30, checkAt: 0 }
 

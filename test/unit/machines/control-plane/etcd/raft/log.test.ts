@@ -15,7 +15,7 @@ import {
   toRaftLogSegmentKey,
   toRaftLogSegmentNumber,
   truncateLog,
-} from '#control-plane/etcd/raft/log'
+} from '#machines/control-plane/etcd/raft/log'
 import type { RaftEntry } from '#protocol/raft'
 
 /** `log(1, 1, 2)`: three entries of those terms. */

@@ -11,7 +11,7 @@ import {
   newProgress,
   recordHeartbeatResponse,
   recordSentRaftEntries,
-} from '#control-plane/etcd/raft/progress'
+} from '#machines/control-plane/etcd/raft/progress'
 
 describe('probe state', () => {
   test('assumes the follower is up to date and sends one append at a time', () => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { computeCommittedIndex, quorumSize, tallyVotes } from '#control-plane/etcd/raft/quorum'
+import { computeCommittedIndex, quorumSize, tallyVotes } from '#machines/control-plane/etcd/raft/quorum'
 
 test.each([
   [1, 1],

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { areConfChangesApplied, becomeCandidate, becomePreCandidate } from '#control-plane/etcd/roles/candidate'
+import {
+  areConfChangesApplied,
+  becomeCandidate,
+  becomePreCandidate,
+} from '#machines/control-plane/etcd/roles/candidate'
 import { startFollower, startLeader } from '../member/fixtures.ts'
 import { fromTwo } from './fixtures.ts'
 

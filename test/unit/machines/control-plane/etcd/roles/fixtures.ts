@@ -1,7 +1,8 @@
 /** Inputs for calling a member's decision functions directly. */
-import type { EtcdMemberContext, OutboundRaftMessage } from '#control-plane/etcd/context'
-import { appendLogEntries, createRaftLog, type RaftLog } from '#control-plane/etcd/raft/log'
-import type { EventDeliveryMetadata } from '#runtime/actor/contract'
+
+import type { EventDeliveryMetadata } from '#actor-model/contract'
+import type { EtcdMemberContext, OutboundRaftMessage } from '#machines/control-plane/etcd/context'
+import { appendLogEntries, createRaftLog, type RaftLog } from '#machines/control-plane/etcd/raft/log'
 import { logEntry, MEMBER_1, MEMBER_2, MEMBER_3, START_TIME_MS } from '../member/fixtures.ts'
 
 /** The delivery of a message from the second member. */

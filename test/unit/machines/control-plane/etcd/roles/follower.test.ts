@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { getLogEntries } from '#control-plane/etcd/raft/log'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import { getLogEntries } from '#machines/control-plane/etcd/raft/log'
 import {
   acceptSenderAsLeader,
   handleAppendEntries,
   handleHeartbeat,
   installSnapshot,
-} from '#control-plane/etcd/roles/follower'
+} from '#machines/control-plane/etcd/roles/follower'
 import type { MsgApp, MsgHeartbeat } from '#protocol/raft'
 import { appendMessage, heartbeatMessage, logEntry, MEMBER_2, MEMBER_3, startFollower } from '../member/fixtures.ts'
 import { createLog, fromTwo, pendingWrite, queuedMessage } from './fixtures.ts'

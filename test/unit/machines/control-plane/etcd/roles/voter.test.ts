@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import * as role from '#control-plane/etcd/roles/voter'
+import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
+import * as role from '#machines/control-plane/etcd/roles/voter'
 import type { MsgVote } from '#protocol/raft'
 import { MEMBER_1, MEMBER_2, MEMBER_3, START_TIME_MS, startFollower } from '../member/fixtures.ts'
 import { fromTwo } from './fixtures.ts'

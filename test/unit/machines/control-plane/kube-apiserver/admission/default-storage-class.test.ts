@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { defaultStorageClassPlugin } from '#control-plane/kube-apiserver/admission/default-storage-class'
+import { defaultStorageClassPlugin } from '#machines/control-plane/kube-apiserver/admission/default-storage-class'
 import { makeApiObject, makeWatchCache, makeWriteAttempt } from '../fixtures.ts'
 
 const createStorageClass = (name: string, year: number, isDefault = true) => {

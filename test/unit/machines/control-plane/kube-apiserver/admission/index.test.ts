@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { runMutatingAdmission, runValidatingAdmission } from '#control-plane/kube-apiserver/admission/index'
-import type { RegistryWriteAttempt } from '#control-plane/kube-apiserver/registry/attempt'
+import { runMutatingAdmission, runValidatingAdmission } from '#machines/control-plane/kube-apiserver/admission/index'
+import type { RegistryWriteAttempt } from '#machines/control-plane/kube-apiserver/registry/attempt'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { getRejectionMessage, makeApiObject, makeWatchCache, makeWriteAttempt } from '../fixtures.ts'
 

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { applyLimitRangeDefaults, enforceLimitRanges } from '#control-plane/kube-apiserver/admission/limit-ranger'
+import {
+  applyLimitRangeDefaults,
+  enforceLimitRanges,
+} from '#machines/control-plane/kube-apiserver/admission/limit-ranger'
 import type { Pod } from '#protocol/objects'
 import { getRejectionMessage, makeApiObject, makeWatchCache, makeWriteAttempt } from '../fixtures.ts'
 

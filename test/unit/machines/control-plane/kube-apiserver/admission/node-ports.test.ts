@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { allocateServiceNodePorts } from '#control-plane/kube-apiserver/admission/node-ports'
+import { allocateServiceNodePorts } from '#machines/control-plane/kube-apiserver/admission/node-ports'
 import type { Service } from '#protocol/objects'
 import { getRejectionMessage, makeApiObject, makeWriteAttempt } from '../fixtures.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { runtimeClassPlugin } from '#control-plane/kube-apiserver/admission/runtime-class'
+import { runtimeClassPlugin } from '#machines/control-plane/kube-apiserver/admission/runtime-class'
 import type { Pod } from '#protocol/objects'
 import { getRejectionMessage, makeApiObject, makeWatchCache, makeWriteAttempt } from '../fixtures.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { validateIpFamiliesForCluster } from '#control-plane/kube-apiserver/admission/service-ip-families'
+import { validateIpFamiliesForCluster } from '#machines/control-plane/kube-apiserver/admission/service-ip-families'
 import { FEATURES_1_32 } from '#test/unit/machines/shared/api/validation/collect-errors'
 
 const validate = (spec: object) =>

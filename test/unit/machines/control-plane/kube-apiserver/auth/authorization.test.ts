@@ -7,8 +7,8 @@ import {
   isRequestAuthorized,
   newAuthorizationFailure,
   newForbiddenPath,
-} from '#control-plane/kube-apiserver/auth/authorization'
-import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+} from '#machines/control-plane/kube-apiserver/auth/authorization'
+import { EMPTY_WATCH_CACHE } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest } from '#protocol/api'
 import { makeWatchCache } from '../fixtures.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { handleReviewRequest, isReviewResource } from '#control-plane/kube-apiserver/auth/reviews'
+import { handleReviewRequest, isReviewResource } from '#machines/control-plane/kube-apiserver/auth/reviews'
 import type { ApiRequest, UserInfo } from '#protocol/api'
 import { ApiserverHarness } from '#test/support/api-server/harness'
 import { BUILT_IN_API } from '#test/support/profile'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { getDefaultBootstrapObjects } from '#control-plane/kube-apiserver/bootstrap/default-objects'
-import { reconcileBootstrapObject } from '#control-plane/kube-apiserver/bootstrap/reconciliation'
+import { getDefaultBootstrapObjects } from '#machines/control-plane/kube-apiserver/bootstrap/default-objects'
+import { reconcileBootstrapObject } from '#machines/control-plane/kube-apiserver/bootstrap/reconciliation'
 import type { ApiObject } from '#protocol/objects'
 import { profile } from '#test/support/profile'
 

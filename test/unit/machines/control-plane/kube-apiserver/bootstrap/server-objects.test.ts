@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { buildApiserverObjects } from '#control-plane/kube-apiserver/bootstrap/server-objects'
+import { buildApiserverObjects } from '#machines/control-plane/kube-apiserver/bootstrap/server-objects'
 import type { Lease } from '#protocol/objects'
 import { profile } from '#test/support/profile'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { apiAggregatedRequestMachine } from '#control-plane/kube-apiserver/handlers/aggregated-request'
+import { apiAggregatedRequestMachine } from '#machines/control-plane/kube-apiserver/handlers/aggregated-request'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

@@ -7,9 +7,9 @@ import {
   rejectInvalidRequest,
   rejectRequest,
   serveFromCache,
-} from '#control-plane/kube-apiserver/handlers/dispatch'
-import { newServiceUnavailable } from '#control-plane/kube-apiserver/statuses'
-import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+} from '#machines/control-plane/kube-apiserver/handlers/dispatch'
+import { newServiceUnavailable } from '#machines/control-plane/kube-apiserver/statuses'
+import { EMPTY_WATCH_CACHE } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest } from '#protocol/api'
 import { BUILT_IN_API } from '#test/support/profile'
 import { makeApiObject, makeWatchCache } from '../fixtures.ts'

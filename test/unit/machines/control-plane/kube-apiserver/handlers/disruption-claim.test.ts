@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { disruptionClaimMachine } from '#control-plane/kube-apiserver/handlers/disruption-claim'
+import { disruptionClaimMachine } from '#machines/control-plane/kube-apiserver/handlers/disruption-claim'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   asEvent,

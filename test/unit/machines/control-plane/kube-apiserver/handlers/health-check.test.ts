@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { apiHealthCheckMachine } from '#control-plane/kube-apiserver/handlers/health-check'
+import { apiHealthCheckMachine } from '#machines/control-plane/kube-apiserver/handlers/health-check'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const startCheck = () =>

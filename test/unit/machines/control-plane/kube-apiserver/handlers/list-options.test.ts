@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { validateListOptions } from '#control-plane/kube-apiserver/handlers/list-options'
+import { validateListOptions } from '#machines/control-plane/kube-apiserver/handlers/list-options'
 import type { RequestOptions } from '#protocol/api'
 
 const getFirstCause = (verb: 'list' | 'watch', options: RequestOptions): string | undefined =>

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
-import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { DEFAULT_APISERVER_FLAGS } from '#machines/control-plane/kube-apiserver/flags'
 import {
   type ApiRequestDispatchState,
   spawnDeleteCollectionHandler,
   spawnReadHandler,
   spawnWriteHandler,
-} from '#control-plane/kube-apiserver/handlers/request-delegation'
+} from '#machines/control-plane/kube-apiserver/handlers/request-delegation'
 import type { ApiRequest } from '#protocol/api'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { BUILT_IN_API } from '#test/support/profile'
 import { makeWatchCache } from '../fixtures.ts'
 

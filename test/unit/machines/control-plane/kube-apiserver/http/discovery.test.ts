@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
-import { serveApiDiscovery } from '#control-plane/kube-apiserver/http/discovery'
+import { serveApiDiscovery } from '#machines/control-plane/kube-apiserver/http/discovery'
 import { profile } from '#test/support/profile'
 
 const ACCEPT_AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json'

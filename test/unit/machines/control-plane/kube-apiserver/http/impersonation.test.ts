@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { resolveImpersonation } from '#control-plane/kube-apiserver/http/impersonation'
+import { resolveImpersonation } from '#machines/control-plane/kube-apiserver/http/impersonation'
 import type { UserInfo } from '#protocol/api'
 import { makeWatchCache } from '../fixtures.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findStrictDecodingErrors } from '#control-plane/kube-apiserver/http/json-duplicate-keys'
+import { findStrictDecodingErrors } from '#machines/control-plane/kube-apiserver/http/json-duplicate-keys'
 
 test('reports each duplicate field once, with its path', () => {
   const text = '{"a":{"b":[{"c":1},{"c":1,"d":"}","c":2,"c":3}]},"a":{}, "e":{"c":1}}'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findJsonSyntaxError } from '#control-plane/kube-apiserver/http/json-error'
+import { findJsonSyntaxError } from '#machines/control-plane/kube-apiserver/http/json-error'
 
 test('returns no error for valid JSON', () => {
   for (const text of ['{"a":[1,-2.5e+3,"\\u00e9\\n",true,null,{}],"b":[]}', ' 0 ', '"x"'])

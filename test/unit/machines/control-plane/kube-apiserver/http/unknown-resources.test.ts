@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import { SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
-import { routeHttpRequest } from '#control-plane/kube-apiserver/http'
-import { authorizeUnknownResource } from '#control-plane/kube-apiserver/http/unknown-resources'
-import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import { routeHttpRequest } from '#machines/control-plane/kube-apiserver/http'
+import { authorizeUnknownResource } from '#machines/control-plane/kube-apiserver/http/unknown-resources'
+import { EMPTY_WATCH_CACHE } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 
 const alice = { name: 'alice', groups: ['system:authenticated'] }
 const getErrorMessage = (method: string, path: string, user = alice) =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Schema } from '#api/schema/schema'
 import { isNullOrEmpty } from '#base/collections/equality'
-import { getManagedChildFields } from '#control-plane/kube-apiserver/managed-fields/children'
+import { getManagedChildFields } from '#machines/control-plane/kube-apiserver/managed-fields/children'
 
 const ports: Schema = {
   type: 'array',

@@ -9,7 +9,7 @@ import {
   listFieldPaths,
   subtractFieldSets,
   unionFieldSets,
-} from '#control-plane/kube-apiserver/managed-fields/field-set'
+} from '#machines/control-plane/kube-apiserver/managed-fields/field-set'
 
 const a = { 'f:spec': { 'f:replicas': {}, 'f:paused': {} } }
 const b = { 'f:spec': { '.': {}, 'f:replicas': {} } }

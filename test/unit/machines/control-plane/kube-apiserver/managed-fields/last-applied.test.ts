@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   getAllowedConflictsFromLastApplied,
   withLastAppliedAnnotation,
-} from '#control-plane/kube-apiserver/managed-fields/last-applied'
+} from '#machines/control-plane/kube-apiserver/managed-fields/last-applied'
 import type { ApiObject } from '#protocol/objects'
 
 const NAME = 'kubectl.kubernetes.io/last-applied-configuration'

@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import type { Schema } from '#api/schema/schema'
-import type { ManagedFieldsEntry } from '#control-plane/kube-apiserver/managed-fields/entry'
-import { performServerSideApply, updateManagedFields } from '#control-plane/kube-apiserver/managed-fields/managers'
+import type { ManagedFieldsEntry } from '#machines/control-plane/kube-apiserver/managed-fields/entry'
+import {
+  performServerSideApply,
+  updateManagedFields,
+} from '#machines/control-plane/kube-apiserver/managed-fields/managers'
 
 const map: Schema = { type: 'object', additionalProperties: { type: 'string' } }
 const schema: Schema = { properties: { metadata: { properties: { name: {}, labels: map } }, data: map } }

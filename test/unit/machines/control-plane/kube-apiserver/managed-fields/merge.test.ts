@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest'
 import type { Schema } from '#api/schema/schema'
-import { mergeApplyConfiguration, pruneUnappliedFields } from '#control-plane/kube-apiserver/managed-fields/merge'
+import {
+  mergeApplyConfiguration,
+  pruneUnappliedFields,
+} from '#machines/control-plane/kube-apiserver/managed-fields/merge'
 
 const items: Schema = {
   properties: { name: { type: 'string' }, image: { type: 'string' }, policy: { type: 'string' } },

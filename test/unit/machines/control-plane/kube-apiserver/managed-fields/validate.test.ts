@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import { validateApplyConfiguration } from '#control-plane/kube-apiserver/managed-fields/validate'
+import { validateApplyConfiguration } from '#machines/control-plane/kube-apiserver/managed-fields/validate'
 import { profile } from '#test/support/profile'
 
 const { schema } = findResourceByName(profile, 'deployments.apps') as ResourceInfo

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { validateConnectRequest } from '#control-plane/kube-apiserver/pod-subresources/connect-validation'
+import { validateConnectRequest } from '#machines/control-plane/kube-apiserver/pod-subresources/connect-validation'
 import { makeApiObject, makeWatchCache } from '../fixtures.ts'
 
 const cache = makeWatchCache({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { apiCommandRunnerMachine } from '#control-plane/kube-apiserver/pod-subresources/exec-handler'
+import { apiCommandRunnerMachine } from '#machines/control-plane/kube-apiserver/pod-subresources/exec-handler'
 import type { ApiResponse } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { resolveExecLocation } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
+import { resolveExecLocation } from '#machines/control-plane/kube-apiserver/pod-subresources/exec-location'
 import { makeApiObject, makeWatchCache } from '../fixtures.ts'
 
 const address = { type: 'InternalIP', address: '10.0.0.1' }

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import {
   apiLogReaderMachine,
   type PodLogHandlerInput,
-} from '#control-plane/kube-apiserver/pod-subresources/log-handler'
-import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
-import { buildWatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+} from '#machines/control-plane/kube-apiserver/pod-subresources/log-handler'
+import { getServedResources } from '#machines/control-plane/kube-apiserver/served-resources'
+import { buildWatchCache } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { BUILT_IN_API } from '#test/support/profile'

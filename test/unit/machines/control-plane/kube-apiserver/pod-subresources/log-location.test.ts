@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { resolveLogLocation } from '#control-plane/kube-apiserver/pod-subresources/log-location'
+import { resolveLogLocation } from '#machines/control-plane/kube-apiserver/pod-subresources/log-location'
 import type { ApiRequest } from '#protocol/api'
 import type { Node, Pod } from '#protocol/objects'
 

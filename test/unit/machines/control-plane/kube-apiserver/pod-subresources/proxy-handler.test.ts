@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { apiPodRequestMachine } from '#control-plane/kube-apiserver/pod-subresources/proxy-handler'
+import { apiPodRequestMachine } from '#machines/control-plane/kube-apiserver/pod-subresources/proxy-handler'
 import type { ApiResponse } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

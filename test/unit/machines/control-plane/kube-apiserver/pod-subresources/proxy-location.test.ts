@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { resolveProxyTarget } from '#control-plane/kube-apiserver/pod-subresources/proxy-location'
+import { resolveProxyTarget } from '#machines/control-plane/kube-apiserver/pod-subresources/proxy-location'
 import type { ApiRequest } from '#protocol/api'
 import { makeApiObject, makeWatchCache } from '../fixtures.ts'
 

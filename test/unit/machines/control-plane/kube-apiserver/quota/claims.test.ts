@@ -6,7 +6,7 @@ import {
   needsQuotaCheck,
   type PendingQuotaCheck,
   pickNewestQuotas,
-} from '#control-plane/kube-apiserver/quota/claims'
+} from '#machines/control-plane/kube-apiserver/quota/claims'
 import type { ApiRequest } from '#protocol/api'
 import { makeApiObject, makeWatchCache, TEST_TIME_MS } from '../fixtures.ts'
 

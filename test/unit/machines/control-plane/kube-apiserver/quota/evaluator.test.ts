@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { quotaEvaluatorMachine } from '#control-plane/kube-apiserver/quota/evaluator'
+import { quotaEvaluatorMachine } from '#machines/control-plane/kube-apiserver/quota/evaluator'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   asEvent,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findUncoveredRbacRules } from '#control-plane/kube-apiserver/rbac/coverage'
+import { findUncoveredRbacRules } from '#machines/control-plane/kube-apiserver/rbac/coverage'
 
 const rule = (verbs: string, resources: string, overrides: object = {}) => ({
   verbs: verbs.split(' '),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { authorizeWithRbac, getUserRbacRules } from '#control-plane/kube-apiserver/rbac/rbac'
+import { authorizeWithRbac, getUserRbacRules } from '#machines/control-plane/kube-apiserver/rbac/rbac'
 import { makeWatchCache } from '../fixtures.ts'
 
 const binding = (name: string, role: string, subject: object): object => ({

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { ruleAllows } from '#control-plane/kube-apiserver/rbac/rules'
+import { ruleAllows } from '#machines/control-plane/kube-apiserver/rbac/rules'
 
 const get = { verb: 'get', group: '', resource: 'pods' }
 describe('a rule allows', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { prepareServerSideApply } from '#control-plane/kube-apiserver/registry/apply'
+import { prepareServerSideApply } from '#machines/control-plane/kube-apiserver/registry/apply'
 import type { ApiObject } from '#protocol/objects'
 import { makeWriteAttempt } from '../fixtures.ts'
 

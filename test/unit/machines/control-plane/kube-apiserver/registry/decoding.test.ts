@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { PreAdmissionObject } from '#control-plane/kube-apiserver/registry/attempt'
-import { decodeRequestObject } from '#control-plane/kube-apiserver/registry/decoding'
+import type { PreAdmissionObject } from '#machines/control-plane/kube-apiserver/registry/attempt'
+import { decodeRequestObject } from '#machines/control-plane/kube-apiserver/registry/decoding'
 import { getRejectionMessage, makeWriteAttempt } from '../fixtures.ts'
 
 const decode = (body: unknown, verb: 'create' | 'update' = 'create') =>

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { RegistryWriteOutcome } from '#control-plane/kube-apiserver/registry/attempt'
-import { computeDeleteOutcome } from '#control-plane/kube-apiserver/registry/deletion'
+import type { RegistryWriteOutcome } from '#machines/control-plane/kube-apiserver/registry/attempt'
+import { computeDeleteOutcome } from '#machines/control-plane/kube-apiserver/registry/deletion'
 import type { RequestOptions } from '#protocol/api'
 import { getRejectionMessage, makeApiObject, makeWriteAttempt } from '../fixtures.ts'
 

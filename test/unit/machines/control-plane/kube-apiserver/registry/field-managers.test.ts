@@ -6,7 +6,7 @@ import {
   trackManagedFieldsOnCreate,
   trackManagedFieldsOnUpdate,
   withManagedFields,
-} from '#control-plane/kube-apiserver/registry/field-managers'
+} from '#machines/control-plane/kube-apiserver/registry/field-managers'
 import type { ApiObject } from '#protocol/objects'
 import { makeApiObject, makeWriteAttempt } from '../fixtures.ts'
 

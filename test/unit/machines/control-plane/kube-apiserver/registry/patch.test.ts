@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { PreAdmissionObject } from '#control-plane/kube-apiserver/registry/attempt'
-import { preparePatchForAdmission } from '#control-plane/kube-apiserver/registry/patch'
+import type { PreAdmissionObject } from '#machines/control-plane/kube-apiserver/registry/attempt'
+import { preparePatchForAdmission } from '#machines/control-plane/kube-apiserver/registry/patch'
 import type { PatchType } from '#protocol/api'
 import { getRejectionMessage, makeApiObject, makeWriteAttempt } from '../fixtures.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { computeCreateOutcome, prepareCreateForAdmission } from '#control-plane/kube-apiserver/registry/create'
-import { computeUpdateOutcome, prepareUpdateForAdmission } from '#control-plane/kube-apiserver/registry/update'
-import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
+import { computeCreateOutcome, prepareCreateForAdmission } from '#machines/control-plane/kube-apiserver/registry/create'
+import { computeUpdateOutcome, prepareUpdateForAdmission } from '#machines/control-plane/kube-apiserver/registry/update'
+import { withResourceVersion } from '#machines/control-plane/kube-apiserver/storage/versioner'
 import type { ApiObject } from '#protocol/objects'
 import { getRejectionMessage, makeApiObject, makeWriteAttempt } from '../fixtures.ts'
 

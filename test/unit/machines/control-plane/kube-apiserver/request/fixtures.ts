@@ -1,10 +1,10 @@
 /** Fixtures for the write request machine: requests, etcd responses and result accessors. */
 
-import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
-import { apiRequestMachine } from '#control-plane/kube-apiserver/request'
-import type { WriteRequestInput } from '#control-plane/kube-apiserver/request/context'
-import { getServedResources, type ServedApi } from '#control-plane/kube-apiserver/served-resources'
-import { buildWatchCache, type WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import { DEFAULT_APISERVER_FLAGS } from '#machines/control-plane/kube-apiserver/flags'
+import { apiRequestMachine } from '#machines/control-plane/kube-apiserver/request'
+import type { WriteRequestInput } from '#machines/control-plane/kube-apiserver/request/context'
+import { getServedResources, type ServedApi } from '#machines/control-plane/kube-apiserver/served-resources'
+import { buildWatchCache, type WatchCache } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { KeyValue } from '#protocol/etcd'
 import { startMachine } from '#test/support/machine-harness'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { etcdCompactorMachine } from '#control-plane/kube-apiserver/storage/compactor'
+import { etcdCompactorMachine } from '#machines/control-plane/kube-apiserver/storage/compactor'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const startCompactor = () => startMachine(etcdCompactorMachine, { etcd: ['etcd/cp-1', 'etcd/cp-2'] })

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decodeContinueToken, encodeContinueToken } from '#control-plane/kube-apiserver/storage/continue-token'
+import { decodeContinueToken, encodeContinueToken } from '#machines/control-plane/kube-apiserver/storage/continue-token'
 
 test('a token is the upstream JSON in unpadded base64url', () => {
   const token = encodeContinueToken({ revision: 7, start: 'c1\0' })

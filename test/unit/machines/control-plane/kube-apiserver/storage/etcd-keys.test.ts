@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { ResourceInfo } from '#api/schema/schema'
-import { findServedResource, getServedResources } from '#control-plane/kube-apiserver/served-resources'
-import { parseEtcdKey, toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
+import { findServedResource, getServedResources } from '#machines/control-plane/kube-apiserver/served-resources'
+import { parseEtcdKey, toEtcdKey } from '#machines/control-plane/kube-apiserver/storage/etcd-keys'
 import { BUILT_IN_API } from '#test/support/profile'
 
 const servedApi = {

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest'
 import type { ResourceInfo } from '#api/schema/schema'
-import { findServedResource } from '#control-plane/kube-apiserver/served-resources'
+import { findServedResource } from '#machines/control-plane/kube-apiserver/served-resources'
 import {
   buildListPage,
   buildPageRangeRequest,
   isPaginatedList,
   validateContinueOption,
-} from '#control-plane/kube-apiserver/storage/pagination'
+} from '#machines/control-plane/kube-apiserver/storage/pagination'
 import {
   MATCH_ALL_PREDICATE,
   type SelectionPredicate,
-} from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
+} from '#machines/control-plane/kube-apiserver/watch-cache/selection-predicate'
 import type { ApiRequest, RequestOptions } from '#protocol/api'
 import { BUILT_IN_API } from '#test/support/profile'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { deepFreeze } from '#base/collections/deep-freeze'
-import { withoutResourceVersion, withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
+import { withoutResourceVersion, withResourceVersion } from '#machines/control-plane/kube-apiserver/storage/versioner'
 import type { ApiObject } from '#protocol/objects'
 
 const value: ApiObject = deepFreeze({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n', labels: { a: 'b' } } })

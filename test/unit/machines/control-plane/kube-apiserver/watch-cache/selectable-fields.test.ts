@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import { getSelectableField, validateFieldLabel } from '#control-plane/kube-apiserver/watch-cache/selectable-fields'
+import {
+  getSelectableField,
+  validateFieldLabel,
+} from '#machines/control-plane/kube-apiserver/watch-cache/selectable-fields'
 import type { ApiObject } from '#protocol/objects'
 import { profile } from '#test/support/profile'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { ResourceInfo } from '#api/schema/schema'
-import { findServedResource } from '#control-plane/kube-apiserver/served-resources'
+import { findServedResource } from '#machines/control-plane/kube-apiserver/served-resources'
 import {
   hasNoSelectors,
   isSelectionPredicate,
@@ -8,7 +8,7 @@ import {
   matchesSelectionPredicate,
   parseSelectionPredicate,
   type SelectionPredicate,
-} from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
+} from '#machines/control-plane/kube-apiserver/watch-cache/selection-predicate'
 import type { RequestOptions, Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { BUILT_IN_API } from '#test/support/profile'

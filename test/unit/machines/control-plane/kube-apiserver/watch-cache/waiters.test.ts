@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { MATCH_ALL_PREDICATE } from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { MATCH_ALL_PREDICATE } from '#machines/control-plane/kube-apiserver/watch-cache/selection-predicate'
 import {
   releaseRevisionWaiters,
   scheduleBookmarks,
   toRevisionWaiterKey,
-} from '#control-plane/kube-apiserver/watch-cache/waiters'
-import { addWatcher, NO_WATCHERS } from '#control-plane/kube-apiserver/watch-cache/watchers'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#machines/control-plane/kube-apiserver/watch-cache/waiters'
+import { addWatcher, NO_WATCHERS } from '#machines/control-plane/kube-apiserver/watch-cache/watchers'
 import { makeWatchCache } from '../fixtures.ts'
 
 test('releases only the waiters whose revision has been reached', () => {

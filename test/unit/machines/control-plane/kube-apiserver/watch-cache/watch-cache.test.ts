@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
+import { getServedResources } from '#machines/control-plane/kube-apiserver/served-resources'
 import {
   applyEtcdEvents,
   buildWatchCache,
@@ -7,7 +7,7 @@ import {
   getCacheEventsSince,
   getResourceCache,
   type WatchCache,
-} from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+} from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { EtcdWatchEvent } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
 import { BUILT_IN_API } from '#test/support/profile'

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import {
   MATCH_ALL_PREDICATE,
   type SelectionPredicate,
-} from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
-import type { WatchCacheEvent } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+} from '#machines/control-plane/kube-apiserver/watch-cache/selection-predicate'
+import type { WatchCacheEvent } from '#machines/control-plane/kube-apiserver/watch-cache/watch-cache'
 import {
   addWatcher,
   convertToWatchEvent,
@@ -13,7 +13,7 @@ import {
   NO_WATCHERS,
   removeWatcher,
   sendWatchBookmarks,
-} from '#control-plane/kube-apiserver/watch-cache/watchers'
+} from '#machines/control-plane/kube-apiserver/watch-cache/watchers'
 import type { ApiObject } from '#protocol/objects'
 
 const pod = (labels: Record<string, string>, nodeName?: string): ApiObject =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createWebhookCallMachine } from '#control-plane/kube-apiserver/webhooks/call'
+import { createWebhookCallMachine } from '#machines/control-plane/kube-apiserver/webhooks/call'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const machine = createWebhookCallMachine({ admission: { deny: () => ({ allowed: false }) } })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { apiConnectAdmissionMachine } from '#control-plane/kube-apiserver/webhooks/connect-admission'
+import { apiConnectAdmissionMachine } from '#machines/control-plane/kube-apiserver/webhooks/connect-admission'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { answer, buildHandlerInput } from './fixtures.ts'
 

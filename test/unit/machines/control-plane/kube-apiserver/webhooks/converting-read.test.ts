@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { apiConvertingReadMachine } from '#control-plane/kube-apiserver/webhooks/converting-read'
+import { apiConvertingReadMachine } from '#machines/control-plane/kube-apiserver/webhooks/converting-read'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { populatedCache } from '../request/fixtures.ts'
 import { answer, buildHandlerInput, cache, gear, getResult } from './fixtures.ts'

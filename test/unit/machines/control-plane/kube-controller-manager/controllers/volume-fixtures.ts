@@ -1,4 +1,6 @@
 /** PersistentVolumeClaim, PersistentVolume and StorageClass fixtures. */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import type { InformerCaches } from '#protocol/cache'
 import {
@@ -9,7 +11,6 @@ import {
   type StorageClass,
   type PersistentVolume as Volume,
 } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makeObject, makeRunningPod } from '#test/support/fixtures/controllers'
 
 export const accessModes = ['ReadWriteOnce']

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { getServicesToUpdateOnPodChange } from '#control-plane/kube-controller-manager/endpoint-tracking/affected-services'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { getServicesToUpdateOnPodChange } from '#machines/control-plane/kube-controller-manager/endpoint-tracking/affected-services'
 import { objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const serviceList = [

@@ -6,7 +6,7 @@ import {
   getEndpointHostname,
   getPodIps,
   shouldPodBeInEndpoints,
-} from '#control-plane/kube-controller-manager/endpoint-tracking/pod'
+} from '#machines/control-plane/kube-controller-manager/endpoint-tracking/pod'
 import { makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const terminating = { metadata: { deletionTimestamp: '2026-01-01T00:00:30Z' } }

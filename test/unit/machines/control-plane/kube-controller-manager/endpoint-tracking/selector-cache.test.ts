@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   findServicesSelectingLabels,
   selectObjectsByLabels,
-} from '#control-plane/kube-controller-manager/endpoint-tracking/selector-cache'
+} from '#machines/control-plane/kube-controller-manager/endpoint-tracking/selector-cache'
 import { objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const names = (objects: readonly { metadata: { name: string } }[]) => objects.map(({ metadata }) => metadata.name)

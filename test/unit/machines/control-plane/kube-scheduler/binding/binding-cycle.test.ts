@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { bindingCycleMachine } from '#control-plane/kube-scheduler/binding/binding-cycle'
+import { bindingCycleMachine } from '#machines/control-plane/kube-scheduler/binding/binding-cycle'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest'
 import {
   countPodsWithAffinityTermByTopology,
   findAffinityTermsMatchingPod,
-} from '#control-plane/kube-scheduler/cache/affinity-term-index'
-import { removeCachedPod } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
+} from '#machines/control-plane/kube-scheduler/cache/affinity-term-index'
+import { removeCachedPod } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { HOSTNAME_TOPOLOGY_KEY } from '#machines/control-plane/kube-scheduler/topology/tally'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const antiAffinity = (app: string, topologyKey: string, weight?: number, overrides: object = {}) => {

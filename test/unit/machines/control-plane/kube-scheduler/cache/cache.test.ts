@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { IndexedAffinityTerm } from '#control-plane/kube-scheduler/cache/affinity-term-index'
+import type { IndexedAffinityTerm } from '#machines/control-plane/kube-scheduler/cache/affinity-term-index'
 import {
   assumePod,
   EMPTY_SCHEDULER_CACHE,
@@ -11,10 +11,10 @@ import {
   type SchedulerCache,
   upsertCachedNode,
   upsertCachedPod,
-} from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import type { PodsOnNode } from '#control-plane/kube-scheduler/cache/pods-by-label'
-import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
+} from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import type { PodsOnNode } from '#machines/control-plane/kube-scheduler/cache/pods-by-label'
+import { addNominatedPod } from '#machines/control-plane/kube-scheduler/queue/nominations'
 import type { Node, Pod } from '#protocol/objects'
 import { listNodeInfos, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 

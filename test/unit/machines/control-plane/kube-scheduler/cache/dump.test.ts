@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { buildSchedulerCache } from '#control-plane/kube-scheduler/cache/dump'
+import { buildSchedulerCache } from '#machines/control-plane/kube-scheduler/cache/dump'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 test('caches only the nodes and the bound, non-terminal pods of a dump', () => {

@@ -6,8 +6,8 @@ import {
   hasNodeObject,
   removePodFromNodeInfo,
   setNodeObject,
-} from '#control-plane/kube-scheduler/cache/node-info'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+} from '#machines/control-plane/kube-scheduler/cache/node-info'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const info = setNodeObject(createEmptyNodeInfo('a'), makeNode('a'))

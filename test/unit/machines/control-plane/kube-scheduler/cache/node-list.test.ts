@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { removeCachedNode, upsertCachedNode, upsertCachedPod } from '#control-plane/kube-scheduler/cache/cache'
+import { removeCachedNode, upsertCachedNode, upsertCachedPod } from '#machines/control-plane/kube-scheduler/cache/cache'
 import {
   findNodeIndexes,
   getNodesAtIndexes,
   listNodesInOrder,
   NO_NODE_INDEX,
-} from '#control-plane/kube-scheduler/cache/node-list'
-import { listNodeNamesRoundRobin } from '#control-plane/kube-scheduler/cache/node-tree'
+} from '#machines/control-plane/kube-scheduler/cache/node-list'
+import { listNodeNamesRoundRobin } from '#machines/control-plane/kube-scheduler/cache/node-tree'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeInZone = (name: string, zone: string) =>

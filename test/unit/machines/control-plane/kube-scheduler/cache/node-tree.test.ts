@@ -5,7 +5,7 @@ import {
   getZoneKey,
   listNodeNamesRoundRobin,
   removeNodeFromZoneTree,
-} from '#control-plane/kube-scheduler/cache/node-tree'
+} from '#machines/control-plane/kube-scheduler/cache/node-tree'
 
 const zone = (name: string) => ({ 'topology.kubernetes.io/zone': name })
 const order = [

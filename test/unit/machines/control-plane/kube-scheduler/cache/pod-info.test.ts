@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { affinityTermMatchesPod, toPodInfo, updatePodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import { affinityTermMatchesPod, toPodInfo, updatePodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import type { Pod } from '#protocol/objects'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 

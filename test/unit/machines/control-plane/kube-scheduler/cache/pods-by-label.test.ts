@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   addPodToLabelIndex,
   countPodsOnNode,
@@ -8,8 +9,7 @@ import {
   getRequiredLabels,
   type PodsByLabel,
   removePodFromLabelIndex,
-} from '#control-plane/kube-scheduler/cache/pods-by-label'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#machines/control-plane/kube-scheduler/cache/pods-by-label'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const podWithLabels = (name: string, labels: object) =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { getClaimSelectedNode } from '#api/storage/binding'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   applyStorageChange,
   type CachedPvc,
@@ -10,7 +10,7 @@ import {
   STORAGE_RESOURCES,
   updatePvcRefCounts,
   withSelectedNode,
-} from '#control-plane/kube-scheduler/cache/storage'
+} from '#machines/control-plane/kube-scheduler/cache/storage'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const makeObject = (overrides: object = {}) => ({

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { parseSchedulerConfiguration } from '#control-plane/kube-scheduler/configuration/configuration'
-import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration/field-reader'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
+import { parseSchedulerConfiguration } from '#machines/control-plane/kube-scheduler/configuration/configuration'
+import { formatConfigProblem } from '#machines/control-plane/kube-scheduler/configuration/field-reader'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
 
 const KIND = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration' }
 const parse = (fields: object) => parseSchedulerConfiguration({ ...KIND, ...fields })

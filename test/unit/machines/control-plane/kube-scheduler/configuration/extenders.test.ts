@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { parseSchedulerConfiguration } from '#control-plane/kube-scheduler/configuration/configuration'
-import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration/field-reader'
+import { parseSchedulerConfiguration } from '#machines/control-plane/kube-scheduler/configuration/configuration'
+import { formatConfigProblem } from '#machines/control-plane/kube-scheduler/configuration/field-reader'
 
 const parse = (extenders: readonly object[], permitPlugins: readonly string[] = [], fields: object = {}) => {
   const kind = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration' }

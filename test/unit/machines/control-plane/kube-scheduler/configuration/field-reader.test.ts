@@ -3,7 +3,7 @@ import {
   type ConfigFieldProblem,
   ConfigFieldReader,
   formatConfigProblem,
-} from '#control-plane/kube-scheduler/configuration/field-reader'
+} from '#machines/control-plane/kube-scheduler/configuration/field-reader'
 
 test('prefixes errors with the field path, except at the root', () => {
   const problems: ConfigFieldProblem[] = []

@@ -9,7 +9,7 @@ import {
   getExtendersForPhase,
   isExtenderInterested,
   type SchedulerExtender,
-} from '#control-plane/kube-scheduler/extenders/extender'
+} from '#machines/control-plane/kube-scheduler/extenders/extender'
 import type { Pod } from '#protocol/objects'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { buildCacheKey } from '#control-plane/kube-scheduler/framework/cache-key'
+import { buildCacheKey } from '#machines/control-plane/kube-scheduler/framework/cache-key'
 
 test('structurally equal inputs produce the same key', () => {
   expect(buildCacheKey('spread', { app: 'web' }, ['zone'], undefined, 1)).toBe(

@@ -3,9 +3,12 @@ import {
   formatFitError,
   getUnschedulablePlugins,
   truncateEventNote,
-} from '#control-plane/kube-scheduler/framework/diagnosis'
-import type { NodeFilterResult, PreFilterResult } from '#control-plane/kube-scheduler/framework/find-nodes'
-import { createUnresolvableStatus, createUnschedulableStatus } from '#control-plane/kube-scheduler/framework/plugin'
+} from '#machines/control-plane/kube-scheduler/framework/diagnosis'
+import type { NodeFilterResult, PreFilterResult } from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import {
+  createUnresolvableStatus,
+  createUnschedulableStatus,
+} from '#machines/control-plane/kube-scheduler/framework/plugin'
 
 const passedPreFilter: PreFilterResult = { states: {}, active: [], narrowed: undefined, rejection: undefined }
 const makeFilterResult = (...reasons: readonly (readonly string[])[]): NodeFilterResult => ({

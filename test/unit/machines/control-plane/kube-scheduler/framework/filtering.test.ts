@@ -1,12 +1,15 @@
 import { expect, test } from 'vitest'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   runFilterPlugins,
   runFilterPluginsWithNominatedPods,
   simulatePodAddOrRemove,
-} from '#control-plane/kube-scheduler/framework/filtering'
-import { getActiveFilterPlugins, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
-import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
+} from '#machines/control-plane/kube-scheduler/framework/filtering'
+import {
+  getActiveFilterPlugins,
+  runPreFilterPlugins,
+} from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import { addNominatedPod } from '#machines/control-plane/kube-scheduler/queue/nominations'
 import { getNodeInfo, makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const podWithCpu = (name: string, cpu: string, spec: object = {}) =>

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
-import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import type { SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   findNodesThatFitPod,
   getActiveFilterPlugins,
   runPreFilterPlugins,
-} from '#control-plane/kube-scheduler/framework/find-nodes'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
+} from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeWithCpu = (name: string, cpu: string) =>

@@ -3,7 +3,7 @@ import {
   findNodeSelectorError,
   matchesNodeSelectorTerm,
   matchesRequiredNodeAffinity,
-} from '#control-plane/kube-scheduler/framework/node-selector'
+} from '#machines/control-plane/kube-scheduler/framework/node-selector'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const n = makeNode('n', { metadata: { labels: { disk: 'ssd', gen: '5' } } } as object)

@@ -4,7 +4,7 @@ import {
   createUnresolvableStatus,
   createUnschedulableStatus,
   defaultNormalizeScore,
-} from '#control-plane/kube-scheduler/framework/plugin'
+} from '#machines/control-plane/kube-scheduler/framework/plugin'
 
 test('normalizes the highest score to 100, or to 0 when reversed', () => {
   expect(defaultNormalizeScore([0, 1, 3], false)).toEqual([0, 33, 100])

@@ -3,7 +3,7 @@ import {
   DEFAULT_SCHEDULER_PROFILE,
   expandMultiPointPlugins,
   type SchedulerExtensionPoint,
-} from '#control-plane/kube-scheduler/framework/profile'
+} from '#machines/control-plane/kube-scheduler/framework/profile'
 
 const getPluginNames = (point: SchedulerExtensionPoint) =>
   DEFAULT_SCHEDULER_PROFILE.plugins[point].map(({ name }) => name)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
-import { getFrameworkForProfile } from '#control-plane/kube-scheduler/framework/registry'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
+import { getFrameworkForProfile } from '#machines/control-plane/kube-scheduler/framework/registry'
 
 test('the plugins of a profile are instantiated once', () => {
   expect(getFrameworkForProfile(DEFAULT_SCHEDULER_PROFILE)).toBe(getFrameworkForProfile(DEFAULT_SCHEDULER_PROFILE))

@@ -6,7 +6,7 @@ import {
   parseResourceAmounts,
   subtractResourceAmounts,
   ZERO_RESOURCES,
-} from '#control-plane/kube-scheduler/framework/resources'
+} from '#machines/control-plane/kube-scheduler/framework/resources'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const container = (cpu?: string, overrides: object = {}) => ({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { numFeasibleNodesToFind } from '#control-plane/kube-scheduler/framework/sampling'
+import { numFeasibleNodesToFind } from '#machines/control-plane/kube-scheduler/framework/sampling'
 
 test.each([
   [99, 0, 99],

@@ -1,6 +1,6 @@
 /** Tests the scheduler with extenders and custom Permit plugins. */
 import { describe, expect, test } from 'vitest'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
 import { createChangeEvent, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import {
   getBindingCycleInput,

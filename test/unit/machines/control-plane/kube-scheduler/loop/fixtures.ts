@@ -1,6 +1,6 @@
 /** Helpers that start and inspect the scheduler machine in tests. */
-import type { BindingCycleInput } from '#control-plane/kube-scheduler/binding/types'
-import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
+import type { BindingCycleInput } from '#machines/control-plane/kube-scheduler/binding/types'
+import { schedulerMachine } from '#machines/control-plane/kube-scheduler/scheduler'
 import { createInitialSyncEvents } from '#test/support/fixtures/scheduler'
 import { startMachine } from '#test/support/machine-harness'
 

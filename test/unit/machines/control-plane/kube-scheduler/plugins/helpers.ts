@@ -1,11 +1,11 @@
 /** Helpers that run a single scheduler plugin in tests. */
-import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import type { SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import type {
   PluginPrecomputeResult,
   PluginStatus,
   SchedulerPlugin,
-} from '#control-plane/kube-scheduler/framework/plugin'
+} from '#machines/control-plane/kube-scheduler/framework/plugin'
 import { getNodeInfo, listNodeInfos, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const makePodInfo = (spec: object, labels: object) =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { imageLocalityPlugin } from '#control-plane/kube-scheduler/plugins/image-locality'
+import { imageLocalityPlugin } from '#machines/control-plane/kube-scheduler/plugins/image-locality'
 import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginScore } from './helpers.ts'
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import {
   createInterPodAffinityPlugin,
   DEFAULT_INTER_POD_AFFINITY_ARGS,
-} from '#control-plane/kube-scheduler/plugins/inter-pod-affinity'
+} from '#machines/control-plane/kube-scheduler/plugins/inter-pod-affinity'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase, runPluginScore } from './helpers.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createNodeAffinityPlugin } from '#control-plane/kube-scheduler/plugins/node-affinity'
+import { createNodeAffinityPlugin } from '#machines/control-plane/kube-scheduler/plugins/node-affinity'
 import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase, runPluginScore } from './helpers.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nodeNamePlugin } from '#control-plane/kube-scheduler/plugins/node-name'
+import { nodeNamePlugin } from '#machines/control-plane/kube-scheduler/plugins/node-name'
 import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter } from './helpers.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createNodePortsPlugin } from '#control-plane/kube-scheduler/plugins/node-ports'
+import { createNodePortsPlugin } from '#machines/control-plane/kube-scheduler/plugins/node-ports'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 

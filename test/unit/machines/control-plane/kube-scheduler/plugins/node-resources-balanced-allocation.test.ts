@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { createBalancedAllocationPlugin } from '#control-plane/kube-scheduler/plugins/node-resources-balanced-allocation'
-import { DEFAULT_RESOURCE_WEIGHTS } from '#control-plane/kube-scheduler/plugins/node-resources-fit'
+import { createBalancedAllocationPlugin } from '#machines/control-plane/kube-scheduler/plugins/node-resources-balanced-allocation'
+import { DEFAULT_RESOURCE_WEIGHTS } from '#machines/control-plane/kube-scheduler/plugins/node-resources-fit'
 import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginScore } from './helpers.ts'
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   createNodeResourcesFitPlugin,
   DEFAULT_NODE_RESOURCES_FIT_ARGS,
-} from '#control-plane/kube-scheduler/plugins/node-resources-fit'
+} from '#machines/control-plane/kube-scheduler/plugins/node-resources-fit'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginScore } from './helpers.ts'
 

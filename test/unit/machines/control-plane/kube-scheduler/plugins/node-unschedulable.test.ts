@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nodeUnschedulablePlugin } from '#control-plane/kube-scheduler/plugins/node-unschedulable'
+import { nodeUnschedulablePlugin } from '#machines/control-plane/kube-scheduler/plugins/node-unschedulable'
 import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter } from './helpers.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nodeVolumeLimitsPlugin } from '#control-plane/kube-scheduler/plugins/node-volume-limits'
+import { nodeVolumeLimitsPlugin } from '#machines/control-plane/kube-scheduler/plugins/node-volume-limits'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 import { makeCacheWithStorage, makeNamespacedObject, makeSpecWithClaims } from './volume-fixtures.ts'

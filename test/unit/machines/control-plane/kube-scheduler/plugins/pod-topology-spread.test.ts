@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { createPodTopologySpreadPlugin } from '#control-plane/kube-scheduler/plugins/pod-topology-spread'
-import { SYSTEM_SPREAD_DEFAULTS } from '#control-plane/kube-scheduler/topology/spread-constraints'
+import { createPodTopologySpreadPlugin } from '#machines/control-plane/kube-scheduler/plugins/pod-topology-spread'
+import { SYSTEM_SPREAD_DEFAULTS } from '#machines/control-plane/kube-scheduler/topology/spread-constraints'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase, runPluginScore } from './helpers.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { schedulingGatesPlugin } from '#control-plane/kube-scheduler/plugins/scheduling-gates'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { schedulingGatesPlugin } from '#machines/control-plane/kube-scheduler/plugins/scheduling-gates'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 test('rejects a pod with scheduling gates in PreEnqueue', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   createNodeResourceScorer,
   getPodRequestList,
@@ -7,7 +7,7 @@ import {
   getResourceRequestedAmount,
   interpolateUtilizationScore,
   type ScoringStrategy,
-} from '#control-plane/kube-scheduler/plugins/scoring-strategy'
+} from '#machines/control-plane/kube-scheduler/plugins/scoring-strategy'
 import { getNodeInfo, makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const GPU = 'example.com/gpu'

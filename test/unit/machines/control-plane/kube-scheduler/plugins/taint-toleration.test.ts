@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { taintTolerationPlugin } from '#control-plane/kube-scheduler/plugins/taint-toleration'
+import { taintTolerationPlugin } from '#machines/control-plane/kube-scheduler/plugins/taint-toleration'
 import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginScore } from './helpers.ts'
 

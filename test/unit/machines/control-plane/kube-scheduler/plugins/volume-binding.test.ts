@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createVolumeBindingPlugin } from '#control-plane/kube-scheduler/plugins/volume-binding'
+import { createVolumeBindingPlugin } from '#machines/control-plane/kube-scheduler/plugins/volume-binding'
 import { makeNode } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 import { makeCacheWithStorage, makeNamespacedObject, makeSpecWithClaims } from './volume-fixtures.ts'

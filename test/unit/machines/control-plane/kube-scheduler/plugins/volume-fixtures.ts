@@ -1,8 +1,8 @@
 /** Fixtures for the volume plugin tests. */
 
-import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { upsertCachedPod } from '#control-plane/kube-scheduler/cache/cache'
-import { applyStorageChange, STORAGE_RESOURCES } from '#control-plane/kube-scheduler/cache/storage'
+import type { SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { upsertCachedPod } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { applyStorageChange, STORAGE_RESOURCES } from '#machines/control-plane/kube-scheduler/cache/storage'
 import type { Node, Pod } from '#protocol/objects'
 import { makeSchedulerCache } from '#test/support/fixtures/scheduler'
 

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
-import type { ExistingNodeInfo } from '#control-plane/kube-scheduler/cache/node-info'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { hasDiskConflict, volumeRestrictionsPlugin } from '#control-plane/kube-scheduler/plugins/volume-restrictions'
+import type { ExistingNodeInfo } from '#machines/control-plane/kube-scheduler/cache/node-info'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import {
+  hasDiskConflict,
+  volumeRestrictionsPlugin,
+} from '#machines/control-plane/kube-scheduler/plugins/volume-restrictions'
 import { getNodeInfo, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 import { makeCacheWithStorage, makeNamespacedObject, makeSpecWithClaims } from './volume-fixtures.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getPvTopologies, volumeZonePlugin } from '#control-plane/kube-scheduler/plugins/volume-zone'
+import { getPvTopologies, volumeZonePlugin } from '#machines/control-plane/kube-scheduler/plugins/volume-zone'
 import { makeNode } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 import { makeCacheWithStorage, makeNamespacedObject, makeSpecWithClaims } from './volume-fixtures.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { filterPodsWithPdbViolation } from '#control-plane/kube-scheduler/preemption/disruption-budgets'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { filterPodsWithPdbViolation } from '#machines/control-plane/kube-scheduler/preemption/disruption-budgets'
 import type { PodDisruptionBudget } from '#protocol/objects'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 

@@ -1,14 +1,18 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { removeCachedPod, type SchedulerCache, upsertCachedPod } from '#control-plane/kube-scheduler/cache/cache'
-import { type PodInfo, toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { runFilterPluginsWithNominatedPods } from '#control-plane/kube-scheduler/framework/filtering'
+import {
+  removeCachedPod,
+  type SchedulerCache,
+  upsertCachedPod,
+} from '#machines/control-plane/kube-scheduler/cache/cache'
+import { type PodInfo, toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { runFilterPluginsWithNominatedPods } from '#machines/control-plane/kube-scheduler/framework/filtering'
 import {
   findNodesThatFitPod,
   getActiveFilterPlugins,
   runPreFilterPlugins,
-} from '#control-plane/kube-scheduler/framework/find-nodes'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
+} from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
 import {
   calculateNumPreemptionCandidates,
   checkPreemptionEligibility,
@@ -19,8 +23,8 @@ import {
   getPodStartTime,
   type PreemptionCandidate,
   pickNodesForPreemption,
-} from '#control-plane/kube-scheduler/preemption/dry-run'
-import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
+} from '#machines/control-plane/kube-scheduler/preemption/dry-run'
+import { addNominatedPod } from '#machines/control-plane/kube-scheduler/queue/nominations'
 import { getNodeInfo, makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const cpu = (amount: string) => ({ containers: [{ name: 'c', resources: { requests: { cpu: amount } } }] })

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { evictionMachine } from '#control-plane/kube-scheduler/preemption/eviction'
+import { evictionMachine } from '#machines/control-plane/kube-scheduler/preemption/eviction'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

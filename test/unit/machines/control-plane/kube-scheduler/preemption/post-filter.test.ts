@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
-import { runPostFilterPlugins } from '#control-plane/kube-scheduler/preemption/post-filter'
+import type { SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { findNodesThatFitPod, runPreFilterPlugins } from '#machines/control-plane/kube-scheduler/framework/find-nodes'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
+import { runPostFilterPlugins } from '#machines/control-plane/kube-scheduler/preemption/post-filter'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const big = { containers: [{ name: 'c', resources: { requests: { cpu: '4' } } }] }

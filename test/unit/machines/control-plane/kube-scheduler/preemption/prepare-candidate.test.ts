@@ -1,26 +1,26 @@
 import { expect, test } from 'vitest'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
-import type { PreemptionCandidate } from '#control-plane/kube-scheduler/preemption/dry-run'
-import type { VictimEvictionInput } from '#control-plane/kube-scheduler/preemption/eviction'
-import type { PostFilterResult } from '#control-plane/kube-scheduler/preemption/post-filter'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { DEFAULT_SCHEDULER_PROFILE } from '#machines/control-plane/kube-scheduler/framework/profile'
+import type { PreemptionCandidate } from '#machines/control-plane/kube-scheduler/preemption/dry-run'
+import type { VictimEvictionInput } from '#machines/control-plane/kube-scheduler/preemption/eviction'
+import type { PostFilterResult } from '#machines/control-plane/kube-scheduler/preemption/post-filter'
 import {
   recordEvictionResult,
   selectPreemptionCandidate,
   startVictimEvictions,
-} from '#control-plane/kube-scheduler/preemption/prepare-candidate'
+} from '#machines/control-plane/kube-scheduler/preemption/prepare-candidate'
 import {
   addPodToQueue,
   EMPTY_SCHEDULING_QUEUE,
   popNextPod,
   type QueuedPod,
   type SchedulingQueue,
-} from '#control-plane/kube-scheduler/queue/queue'
+} from '#machines/control-plane/kube-scheduler/queue/queue'
 import {
   createSchedulerContext,
   type SchedulingAttempt,
   startSchedulingAttempt,
-} from '#control-plane/kube-scheduler/scheduling-cycle'
+} from '#machines/control-plane/kube-scheduler/scheduling-cycle'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const [queued] = popNextPod(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('high'), 0)) as readonly [

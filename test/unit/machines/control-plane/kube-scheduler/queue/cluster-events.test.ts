@@ -3,7 +3,7 @@ import {
   classifyAssignedPodUpdate,
   classifyNodeUpdate,
   classifyPendingPodUpdate,
-} from '#control-plane/kube-scheduler/queue/cluster-events'
+} from '#machines/control-plane/kube-scheduler/queue/cluster-events'
 import type { Node, Pod } from '#protocol/objects'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { isPodWorthRequeuing, runQueueingHint } from '#control-plane/kube-scheduler/queue/hints'
+import { EMPTY_SCHEDULER_CACHE } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { isPodWorthRequeuing, runQueueingHint } from '#machines/control-plane/kube-scheduler/queue/hints'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const web = toPodInfo(makePodWithRequests('web'))

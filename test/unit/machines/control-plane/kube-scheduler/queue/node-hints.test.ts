@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { nodeQueueingHints } from '#control-plane/kube-scheduler/queue/node-hints'
+import { EMPTY_SCHEDULER_CACHE } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { nodeQueueingHints } from '#machines/control-plane/kube-scheduler/queue/node-hints'
 import type { Node } from '#protocol/objects'
 import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 

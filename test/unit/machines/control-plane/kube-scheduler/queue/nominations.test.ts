@@ -6,7 +6,7 @@ import {
   getNominatedPodsForNode,
   NO_POD_NOMINATIONS,
   updateNominatedPod,
-} from '#control-plane/kube-scheduler/queue/nominations'
+} from '#machines/control-plane/kube-scheduler/queue/nominations'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const podNominatedTo = (nominatedNodeName: string) =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { podQueueingHints } from '#control-plane/kube-scheduler/queue/pod-hints'
+import { EMPTY_SCHEDULER_CACHE } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import { podQueueingHints } from '#machines/control-plane/kube-scheduler/queue/pod-hints'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const terms = (app: string, overrides: object = {}) => ({

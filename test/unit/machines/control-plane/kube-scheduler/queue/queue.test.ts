@@ -14,7 +14,7 @@ import {
   popNextPod,
   type SchedulingQueue,
   updateQueuedPod,
-} from '#control-plane/kube-scheduler/queue/queue'
+} from '#machines/control-plane/kube-scheduler/queue/queue'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const peekKey = (queue: SchedulingQueue) => popNextPod(queue)?.[0].key

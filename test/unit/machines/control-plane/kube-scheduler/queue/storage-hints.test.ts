@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import type { SchedulingEventType } from '#control-plane/kube-scheduler/queue/cluster-events'
-import { runQueueingHint } from '#control-plane/kube-scheduler/queue/hints'
+import { EMPTY_SCHEDULER_CACHE } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import type { SchedulingEventType } from '#machines/control-plane/kube-scheduler/queue/cluster-events'
+import { runQueueingHint } from '#machines/control-plane/kube-scheduler/queue/hints'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const web = toPodInfo(

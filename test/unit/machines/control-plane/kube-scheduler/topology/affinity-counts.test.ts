@@ -3,8 +3,8 @@ import {
   countPodsMatchingAllAffinityTerms,
   countWeightedAffinityTermMatches,
   findCandidatePodsForAllAffinityTerms,
-} from '#control-plane/kube-scheduler/topology/affinity-counts'
-import { resolveAffinityTerm } from '#control-plane/kube-scheduler/topology/affinity-terms'
+} from '#machines/control-plane/kube-scheduler/topology/affinity-counts'
+import { resolveAffinityTerm } from '#machines/control-plane/kube-scheduler/topology/affinity-terms'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeInZone = (name: string, zone: string) => makeNode(name, { metadata: { labels: { zone } } } as object)

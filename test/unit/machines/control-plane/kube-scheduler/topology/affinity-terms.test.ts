@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import { EMPTY_SCHEDULER_CACHE } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   resolveAffinityTerm,
   resolvedAffinityTermMatchesPod,
-} from '#control-plane/kube-scheduler/topology/affinity-terms'
+} from '#machines/control-plane/kube-scheduler/topology/affinity-terms'
 import type { Namespace } from '#protocol/objects'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 

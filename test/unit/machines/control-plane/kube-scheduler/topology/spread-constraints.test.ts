@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
 import {
   getSpreadConstraints,
   matchNodeInclusionPolicies,
-} from '#control-plane/kube-scheduler/topology/spread-constraints'
+} from '#machines/control-plane/kube-scheduler/topology/spread-constraints'
 import type { ApiObject, Service } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const service = {

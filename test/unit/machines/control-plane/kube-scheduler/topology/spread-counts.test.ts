@@ -1,15 +1,15 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import type { SpreadConstraint } from '#control-plane/kube-scheduler/topology/spread-constraints'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import type { SpreadConstraint } from '#machines/control-plane/kube-scheduler/topology/spread-constraints'
 import {
   computeSpreadCounts,
   computeTopologyDomainStats,
   EMPTY_TOPOLOGY_DOMAIN_STATS,
   mergeTopologyDomainStats,
   type TopologyDomainStats,
-} from '#control-plane/kube-scheduler/topology/spread-counts'
-import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
+} from '#machines/control-plane/kube-scheduler/topology/spread-counts'
+import { HOSTNAME_TOPOLOGY_KEY } from '#machines/control-plane/kube-scheduler/topology/tally'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const singleDomain = (pods: number): TopologyDomainStats => ({

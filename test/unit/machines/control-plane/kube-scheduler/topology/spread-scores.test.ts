@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest'
-import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
-import { upsertCachedPod } from '#control-plane/kube-scheduler/cache/cache'
-import { listNodesInOrder } from '#control-plane/kube-scheduler/cache/node-list'
-import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { countMatchingPodsPerNode, getNodeTopologyValues } from '#control-plane/kube-scheduler/topology/spread-scores'
-import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
+import type { SchedulerCache } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { upsertCachedPod } from '#machines/control-plane/kube-scheduler/cache/cache'
+import { listNodesInOrder } from '#machines/control-plane/kube-scheduler/cache/node-list'
+import { toPodInfo } from '#machines/control-plane/kube-scheduler/cache/pod-info'
+import {
+  countMatchingPodsPerNode,
+  getNodeTopologyValues,
+} from '#machines/control-plane/kube-scheduler/topology/spread-scores'
+import { HOSTNAME_TOPOLOGY_KEY } from '#machines/control-plane/kube-scheduler/topology/tally'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const web = (name: string, nodeName?: string) =>

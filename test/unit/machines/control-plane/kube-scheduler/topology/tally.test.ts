@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest'
-import { EMPTY_SCHEDULER_CACHE, upsertCachedNode, upsertCachedPod } from '#control-plane/kube-scheduler/cache/cache'
-import type { NodeInfo } from '#control-plane/kube-scheduler/cache/node-info'
+import {
+  EMPTY_SCHEDULER_CACHE,
+  upsertCachedNode,
+  upsertCachedPod,
+} from '#machines/control-plane/kube-scheduler/cache/cache'
+import type { NodeInfo } from '#machines/control-plane/kube-scheduler/cache/node-info'
 import {
   adjustTopologyDomainCounts,
   aggregateMapEntriesMemoized,
@@ -14,7 +18,7 @@ import {
   type TopologyDomainCounts,
   TopologyDomainCountsBuilder,
   toTopologyPair,
-} from '#control-plane/kube-scheduler/topology/tally'
+} from '#machines/control-plane/kube-scheduler/topology/tally'
 import { getNodeInfo, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const nodeInZone = (name: string, zone: string) => makeNode(name, { metadata: { labels: { zone } } } as object)

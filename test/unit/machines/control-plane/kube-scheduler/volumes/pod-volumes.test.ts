@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest'
-import type { ExistingNodeInfo } from '#control-plane/kube-scheduler/cache/node-info'
+import type { ExistingNodeInfo } from '#machines/control-plane/kube-scheduler/cache/node-info'
 import {
   applyStorageChange,
   type CachedPv,
   type CachedPvc,
   EMPTY_STORAGE_CACHE,
   type SchedulerStorageCache,
-} from '#control-plane/kube-scheduler/cache/storage'
+} from '#machines/control-plane/kube-scheduler/cache/storage'
 import {
   findPodVolumes,
   getMaxVolumeSize,
   getPodVolumeClaims,
   type PodVolumeClaims,
-} from '#control-plane/kube-scheduler/volumes/pod-volumes'
+} from '#machines/control-plane/kube-scheduler/volumes/pod-volumes'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const object = (kind: string, name: string, overrides: object = {}) => ({

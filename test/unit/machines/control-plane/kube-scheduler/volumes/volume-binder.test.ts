@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
-import type { ExistingNodeInfo } from '#control-plane/kube-scheduler/cache/node-info'
+import type { ExistingNodeInfo } from '#machines/control-plane/kube-scheduler/cache/node-info'
 import {
   applyStorageChange,
   type CachedPv,
   type CachedPvc,
   EMPTY_STORAGE_CACHE,
   type SchedulerStorageCache,
-} from '#control-plane/kube-scheduler/cache/storage'
+} from '#machines/control-plane/kube-scheduler/cache/storage'
 import {
   assumePodVolumes,
   checkVolumeBindings,
@@ -15,7 +15,7 @@ import {
   NO_VOLUME_BINDING_UPDATES,
   revertAssumedPodVolumes,
   type VolumeStatusResponse,
-} from '#control-plane/kube-scheduler/volumes/volume-binder'
+} from '#machines/control-plane/kube-scheduler/volumes/volume-binder'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const BOUND = { 'pv.kubernetes.io/bind-completed': 'yes' }

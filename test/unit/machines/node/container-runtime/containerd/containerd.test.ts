@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { containerdMachine } from '#node/container-runtime/containerd/containerd'
+import { containerdMachine } from '#machines/node/container-runtime/containerd/containerd'
 import { expectFullCoverage } from '#test/support/machine-harness'
 import containers from './requests/containers.ts'
 import {

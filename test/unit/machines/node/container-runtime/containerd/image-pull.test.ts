@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type ImagePullInput, imagePullMachine } from '#node/container-runtime/containerd/image-pull'
+import { type ImagePullInput, imagePullMachine } from '#machines/node/container-runtime/containerd/image-pull'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const startPull = (overrides: Partial<ImagePullInput>) =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { podSandboxMachine } from '#node/container-runtime/containerd/pod-sandbox'
+import { podSandboxMachine } from '#machines/node/container-runtime/containerd/pod-sandbox'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const startSandbox = () =>

@@ -5,7 +5,7 @@ import {
   generateContainerdId,
   loadContainerdRecords,
   toCriContainerStatus,
-} from '#node/container-runtime/containerd/records'
+} from '#machines/node/container-runtime/containerd/records'
 
 const record: ContainerRecord = {
   id: 'c1',

@@ -1,13 +1,13 @@
 /** Runs containerd and its containers in an actor system to test crashes, restarts and power loss. */
 import { expect, test } from 'vitest'
 import { createMachine, type EventObject } from 'xstate'
-import { containerdMachine } from '#node/container-runtime/containerd/containerd'
-import { imagePullMachine } from '#node/container-runtime/containerd/image-pull'
-import { podSandboxMachine } from '#node/container-runtime/containerd/pod-sandbox'
-import { containerMachine } from '#node/workload/container'
+import { containerMachine } from '#machines/container/container'
+import { containerdMachine } from '#machines/node/container-runtime/containerd/containerd'
+import { imagePullMachine } from '#machines/node/container-runtime/containerd/image-pull'
+import { podSandboxMachine } from '#machines/node/container-runtime/containerd/pod-sandbox'
 import type { ContainerStatus, CriReply } from '#protocol/cri'
 import { ActorSystem } from '#runtime/actor-system/actor-system'
-import { createCompiledLogic } from '#runtime/engines/logic'
+import { createCompiledLogic } from '#runtime/actor-system/engines/logic'
 
 /** containerd cancels StopContainer unless the kubelet's process exists. */
 const kubeletStub = createMachine({ id: 'kubelet' })

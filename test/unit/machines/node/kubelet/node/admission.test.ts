@@ -6,7 +6,7 @@ import {
   computePodResourceUsage,
   EMPTY_RESOURCE_USAGE,
   subtractResourceUsage,
-} from '#node/kubelet/node/admission'
+} from '#machines/node/kubelet/node/admission'
 import type { core, Node, Pod } from '#protocol/objects'
 import { makePendingPod } from '#test/support/fixtures/kubelet'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { recordNodeEvent, recordNodeStatusEvent } from '#node/kubelet/node/node-events'
+import { recordNodeEvent, recordNodeStatusEvent } from '#machines/node/kubelet/node/node-events'
 
 test('events about a node carry its name as uid', () => {
   expect(recordNodeStatusEvent('r', 'n', 'NodeReady')).toMatchObject({

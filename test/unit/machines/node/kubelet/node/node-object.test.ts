@@ -6,7 +6,7 @@ import {
   computeNodeAllocatable,
   INITIAL_NODE_NOT_READY_MESSAGE,
   toNodeStatusImages,
-} from '#node/kubelet/node/node-object'
+} from '#machines/node/kubelet/node/node-object'
 import { NGINX_IMAGE, START_TIME_MS } from '#test/support/fixtures/kubelet'
 
 const IDS = { bootID: 'b', machineID: 'm', systemUUID: 's' }

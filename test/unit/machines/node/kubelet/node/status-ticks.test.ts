@@ -1,6 +1,10 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { getNextNodeStatusTick, getNodeStatusTickAt, type NodeStatusTick } from '#node/kubelet/node/status-ticks'
+import {
+  getNextNodeStatusTick,
+  getNodeStatusTickAt,
+  type NodeStatusTick,
+} from '#machines/node/kubelet/node/status-ticks'
 
 const FIRST_TICK: NodeStatusTick = { number: 0, at: 1_000_000 }
 const generateTicks = (count: number, seed = 7): readonly NodeStatusTick[] => {

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest'
-import { type BackoffEntry, increaseBackoff, isInBackoffSince, isInBackoffSinceUpdate } from '#node/kubelet/pod/backoff'
+import {
+  type BackoffEntry,
+  increaseBackoff,
+  isInBackoffSince,
+  isInBackoffSinceUpdate,
+} from '#machines/node/kubelet/pod/backoff'
 
 test('backoff starts at 10 s and doubles up to 5 min', () => {
   let backOff: BackoffEntry | undefined

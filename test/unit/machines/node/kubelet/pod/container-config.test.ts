@@ -5,7 +5,7 @@ import {
   generateContainerConfig,
   generatePodSandboxConfig,
   verifyRunAsNonRoot,
-} from '#node/kubelet/pod/container-config'
+} from '#machines/node/kubelet/pod/container-config'
 import { makePendingPod, NGINX_IMAGE } from '#test/support/fixtures/kubelet'
 
 const DOWNWARD_API = { podIPs: ['10.0.0.1'], hostIP: '192.168.1.1', capacity: {} }

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   expandEnvReferences,
   makeEnvironmentVariables,
   resolvePodFieldRef,
   resolveResourceFieldRef,
-} from '#node/kubelet/pod/environment'
+} from '#machines/node/kubelet/pod/environment'
 import type { ApiObject, core } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makePendingPod } from '#test/support/fixtures/kubelet'
 
 const DOWNWARD_API = { podIPs: ['10.0.0.1'], hostIP: '192.168.1.1', capacity: { cpu: '4' } }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { formatImagePulledMessage, getImagePullPolicy, validateImageName } from '#node/kubelet/pod/images'
+import { formatImagePulledMessage, getImagePullPolicy, validateImageName } from '#machines/node/kubelet/pod/images'
 
 test.each(['nginx', 'nginx:1.27', 'registry.test:5000/a/b:v1', 'docker.io/library/nginx', 'a__b/c-d.e'])(
   '%s is a valid image name',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getContainerOomScoreAdjust } from '#node/kubelet/pod/oom-score'
+import { getContainerOomScoreAdjust } from '#machines/node/kubelet/pod/oom-score'
 import type { core, Pod } from '#protocol/objects'
 
 const requesting = (memory: string) => ({ name: 'c', resources: { requests: { cpu: '1', memory } } })

@@ -3,7 +3,7 @@ import {
   computePodActions,
   getAllContainersToKill,
   getContainersThatMustStopFirst,
-} from '#node/kubelet/pod/pod-actions'
+} from '#machines/node/kubelet/pod/pod-actions'
 import type { PodRuntimeState } from '#protocol/kubelet'
 import {
   createContainerStatus,

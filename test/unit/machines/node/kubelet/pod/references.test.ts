@@ -5,7 +5,7 @@ import {
   getVolumeSourceKeys,
   listEnvConfigMapAndSecretKeys,
   resolveVolumeFiles,
-} from '#node/kubelet/pod/references'
+} from '#machines/node/kubelet/pod/references'
 import type { ApiObject } from '#protocol/objects'
 import { makePendingPod } from '#test/support/fixtures/kubelet'
 

@@ -6,7 +6,7 @@ import {
   getContainersToDeleteInPod,
   mergePodRuntimeState,
   shouldContainerBeRestarted,
-} from '#node/kubelet/pod/runtime-state'
+} from '#machines/node/kubelet/pod/runtime-state'
 import {
   createContainerStatus,
   createExitedContainer,

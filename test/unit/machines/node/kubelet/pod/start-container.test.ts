@@ -6,8 +6,8 @@ import {
   isInRestartBackoff,
   resolveContainerPort,
   runLifecycleHook,
-} from '#node/kubelet/pod/start-container'
-import { createPodWorkerContext } from '#node/kubelet/pod/worker'
+} from '#machines/node/kubelet/pod/start-container'
+import { createPodWorkerContext } from '#machines/node/kubelet/pod/worker'
 import {
   createContainerStatus,
   createExitedContainer,

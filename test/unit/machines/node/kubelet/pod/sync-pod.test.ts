@@ -6,8 +6,8 @@ import {
   getMountBackoffMs,
   handlePodRelisted,
   toCriError,
-} from '#node/kubelet/pod/sync-pod'
-import { createPodWorkerContext } from '#node/kubelet/pod/worker'
+} from '#machines/node/kubelet/pod/sync-pod'
+import { createPodWorkerContext } from '#machines/node/kubelet/pod/worker'
 import {
   callLostEvent,
   createExitedContainer,

@@ -4,8 +4,8 @@ import {
   removePodFromRuntime,
   stopProbeWorkers,
   syncTerminatedPod,
-} from '#node/kubelet/pod/termination'
-import { createPodWorkerContext } from '#node/kubelet/pod/worker'
+} from '#machines/node/kubelet/pod/termination'
+import { createPodWorkerContext } from '#machines/node/kubelet/pod/worker'
 import {
   createContainerStatus,
   createExitedContainer,

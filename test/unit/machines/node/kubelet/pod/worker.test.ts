@@ -6,7 +6,7 @@ import {
   hasRelistedSinceLastSync,
   setPodStatus,
   shouldPodTerminate,
-} from '#node/kubelet/pod/worker'
+} from '#machines/node/kubelet/pod/worker'
 import { probeWorkerActor } from '#protocol/kubelet'
 import { createPodWorkerInput, makePendingPod, POD_WORKER_ADDRESS, START_TIME_MS } from '#test/support/fixtures/kubelet'
 

@@ -7,7 +7,7 @@ import {
   type ProbeState,
   recordProbeResult,
   resetProbeForNewContainer,
-} from '#node/kubelet/probe/probe-state'
+} from '#machines/node/kubelet/probe/probe-state'
 import { START_TIME_MS } from '#test/support/fixtures/kubelet'
 
 const createProbeState = (overrides: Partial<ProbeState> = {}): ProbeState => ({

@@ -6,7 +6,7 @@ import {
   type ProbeTarget,
   sendProbeRequest,
   shouldProbeRedial,
-} from '#node/kubelet/probe/prober'
+} from '#machines/node/kubelet/probe/prober'
 import type { core } from '#protocol/objects'
 import { callLostEvent, criFailure, criResponse } from '#test/support/fixtures/kubelet'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { formatProbeUrl, type ProbeTarget } from '#node/kubelet/probe/prober'
-import { findRedirectedProbe } from '#node/kubelet/probe/redirects'
+import { formatProbeUrl, type ProbeTarget } from '#machines/node/kubelet/probe/prober'
+import { findRedirectedProbe } from '#machines/node/kubelet/probe/redirects'
 import type { ProbeResponse } from '#protocol/cri'
 
 const target = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { mirrorPodMachine } from '#node/kubelet/static/mirror-pod'
+import { mirrorPodMachine } from '#machines/node/kubelet/static/mirror-pod'
 import {
   apiFailure,
   apiSuccess,

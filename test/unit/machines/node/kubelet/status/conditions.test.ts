@@ -4,7 +4,7 @@ import {
   generatePodConditions,
   generatePodReadyCondition,
   isKubeletOwnedCondition,
-} from '#node/kubelet/status/conditions'
+} from '#machines/node/kubelet/status/conditions'
 import type { core } from '#protocol/objects'
 import { makePendingPod } from '#test/support/fixtures/kubelet'
 

@@ -6,7 +6,7 @@ import {
   type ContainerStatusInputs,
   needsImmediateReadinessProbe,
   parseContainerId,
-} from '#node/kubelet/status/container-statuses'
+} from '#machines/node/kubelet/status/container-statuses'
 import {
   createContainerStatus,
   createExitedContainer,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createPodStatusPatch, mergePodStatus } from '#node/kubelet/status/merge'
+import { createPodStatusPatch, mergePodStatus } from '#machines/node/kubelet/status/merge'
 
 const gate = { type: 'x/g', status: 'True' }
 const ready = (status: string, rest = {}) => ({ type: 'Ready', status, ...rest })

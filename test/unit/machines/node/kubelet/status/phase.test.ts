@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { computePodPhase, hasAnyRegularContainerStarted, isPodPhaseTerminal } from '#node/kubelet/status/phase'
+import { computePodPhase, hasAnyRegularContainerStarted, isPodPhaseTerminal } from '#machines/node/kubelet/status/phase'
 import type { core } from '#protocol/objects'
 import { makePendingPod } from '#test/support/fixtures/kubelet'
 

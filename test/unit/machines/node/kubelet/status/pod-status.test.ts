@@ -5,7 +5,7 @@ import {
   buildTerminatedPodStatus,
   generateApiPodStatus,
   type PodStatusInputs,
-} from '#node/kubelet/status/pod-status'
+} from '#machines/node/kubelet/status/pod-status'
 import {
   createContainerStatus,
   createExitedContainer,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { remoteFilesystemMachine } from '#node/kubelet/volume-manager/remote-filesystem'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { remoteFilesystemMachine } from '#machines/node/kubelet/volume-manager/remote-filesystem'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const runtime = 'containerd/node-1'

@@ -1,7 +1,7 @@
 /** Pod worker tests for environment variables and volumes. */
 
 import { describe, expect, test } from 'vitest'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { apiFailure, apiSuccess, callLostEvent, criFailure, makePendingPod } from '#test/support/fixtures/kubelet'
 import {
   advancePastImageStatus,

@@ -1,7 +1,8 @@
 /** Helpers that start a pod worker, advance it through CRI responses and inspect its effects. */
-import { podWorkerMachine } from '#node/kubelet/pod-worker'
+
+import type { Effect } from '#actor-model/contract'
+import { podWorkerMachine } from '#machines/node/kubelet/pod-worker'
 import type { core, Pod } from '#protocol/objects'
-import type { Effect } from '#runtime/actor/contract'
 import {
   createContainerStatus,
   createPodRuntimeState,

@@ -1,7 +1,7 @@
 /** Pod worker tests for in-place resize, image volumes and RestartAllContainers. */
 import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
-import { podWorkerMachine } from '#node/kubelet/pod-worker'
+import { podWorkerMachine } from '#machines/node/kubelet/pod-worker'
 import type { core } from '#protocol/objects'
 import {
   callLostEvent,

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   arePdbConditionsUpToDate,
   findPdbsForPod,
@@ -10,7 +11,6 @@ import {
 } from '#api/scheduling/disruption-budget'
 import { isPodReady } from '#client/controller/pod-utils'
 import type { Pod, PodDisruptionBudget } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 const NOW = Date.UTC(2026, 0, 1)
 const budget = (spec: object, status?: object, name = 'b') =>

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { evaluatePolicies } from '#api/selectors/network-policy'
 import { matchesIpBlock, type PolicyFlow } from '#api/selectors/network-policy-rules'
-import { getHostIp } from '#cluster-core/topology/addresses'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
+import { getHostIp } from '#runtime/cluster-state/topology/addresses'
 import {
   appPod,
   block,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { findDefaultStorageClass } from '#api/storage/default-class'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makeObject } from '#test/support/fixtures/controllers'
 
 const storageClass = (name: string, creationTimestamp: string, isDefault = 'true') =>

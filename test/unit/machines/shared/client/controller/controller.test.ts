@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { createControllerMachine } from '#client/controller/controller'
 import type { ControllerDefinition } from '#client/controller/definition'
 import type { ControllerInput, InformerCache, InformerCaches } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent } from '../response-fixtures.ts'
 

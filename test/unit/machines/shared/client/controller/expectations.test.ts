@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   areExpectationsSatisfied,
   expectCreation,
@@ -8,7 +9,6 @@ import {
 } from '#client/controller/expectations'
 import type { InformerCache } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 const pod = (name: string, version: number, uid = name, deleted = false): ApiObject => ({
   apiVersion: 'v1',

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import {
   buildTemplatePatch,
@@ -14,7 +15,6 @@ import {
   sortControllerRevisions,
 } from '#client/controller/history'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { readJsonFile } from '#test/reference/recording-files'
 
 const owner: ApiObject = {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import { findAdopterKeys, getOwnerKeys } from '#client/controller/owner-keys'
 import { newControllerRef } from '#client/controller/owner-references'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 const buildSet = (name: string, uid = name): ApiObject => ({
   apiVersion: 'apps/v1',

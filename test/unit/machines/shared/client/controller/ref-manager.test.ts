@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   buildOwnershipPatch,
   canAdopt,
@@ -6,7 +7,6 @@ import {
   isOwnershipPatchDone,
 } from '#client/controller/ref-manager'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 const owner: ApiObject = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'web', uid: 'u' } }
 const pod = (name: string, app: string, deleted = false): ApiObject => ({

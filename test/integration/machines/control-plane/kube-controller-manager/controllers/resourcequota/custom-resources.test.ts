@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 // The recordings `quota-custom-resources` and `quota-before-crd` cover the resources that CRDs define.
 test('a quota counts a resource of the `resources` option', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
+import { createCluster } from '#runtime/cluster/create'
 
 test('quotas are resynced every five minutes from the start of the controller, whatever their age', () => {
   const cluster = createCluster({ nodes: 0 })

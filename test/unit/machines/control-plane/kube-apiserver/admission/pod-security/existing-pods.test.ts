@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
-import { checkExistingPodSecurity } from '#control-plane/kube-apiserver/admission/pod-security/existing-pods'
+import { checkExistingPodSecurity } from '#machines/control-plane/kube-apiserver/admission/pod-security/existing-pods'
 import { makeApiObject, makeWatchCache } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 
 const FEATURES = resolveFeatures({ kubernetesVersion: '1.32' })

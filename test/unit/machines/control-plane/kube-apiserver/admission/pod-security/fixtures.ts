@@ -1,11 +1,11 @@
 /** Test helpers for the Pod Security checks. */
 
 import { resolveFeatures } from '#api/versions/features'
-import { parsePodSecurityLabels } from '#control-plane/kube-apiserver/admission/pod-security/levels'
+import { parsePodSecurityLabels } from '#machines/control-plane/kube-apiserver/admission/pod-security/levels'
 import {
   findPodSecurityViolations,
   formatPodSecurityViolations,
-} from '#control-plane/kube-apiserver/admission/pod-security/standards'
+} from '#machines/control-plane/kube-apiserver/admission/pod-security/standards'
 
 const FEATURES = resolveFeatures({ kubernetesVersion: '1.32' })
 

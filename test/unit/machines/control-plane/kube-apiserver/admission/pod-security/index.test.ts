@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
-import { enforcePodSecurity, getPodSecurityWarnings } from '#control-plane/kube-apiserver/admission/pod-security/index'
+import {
+  enforcePodSecurity,
+  getPodSecurityWarnings,
+} from '#machines/control-plane/kube-apiserver/admission/pod-security/index'
 import type { ApiObject } from '#protocol/objects'
 import {
   getRejectionMessage,

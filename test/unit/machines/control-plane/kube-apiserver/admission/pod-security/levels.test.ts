@@ -5,7 +5,7 @@ import {
   getPodSecurityMinorVersion,
   mayBeStricterPodSecurityStandard,
   parsePodSecurityLabels,
-} from '#control-plane/kube-apiserver/admission/pod-security/levels'
+} from '#machines/control-plane/kube-apiserver/admission/pod-security/levels'
 
 const FEATURES = resolveFeatures({ kubernetesVersion: '1.32' })
 

@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { evaluateAdmissionPolicies } from '#control-plane/kube-apiserver/admission/policies/index'
-import type { RegistryWriteAttempt, RegistryWriteOutcome } from '#control-plane/kube-apiserver/registry/attempt'
+import { evaluateAdmissionPolicies } from '#machines/control-plane/kube-apiserver/admission/policies/index'
+import type {
+  RegistryWriteAttempt,
+  RegistryWriteOutcome,
+} from '#machines/control-plane/kube-apiserver/registry/attempt'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import {

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
-import { serveOpenApi } from '#control-plane/kube-apiserver/http/openapi/index'
+import { serveOpenApi } from '#machines/control-plane/kube-apiserver/http/openapi/index'
 import { profile } from '#test/support/profile'
 
 // oxlint-disable-next-line typescript/no-explicit-any -- documents are read as they are

@@ -4,7 +4,7 @@ import {
   OPENAPI_RESPONSE_OK,
   type OpenApiOperation,
   renderOpenApiOperation,
-} from '#control-plane/kube-apiserver/http/openapi/operation'
+} from '#machines/control-plane/kube-apiserver/http/openapi/operation'
 
 const readOperation: OpenApiOperation = {
   id: 'readCoreV1NamespacedPod',

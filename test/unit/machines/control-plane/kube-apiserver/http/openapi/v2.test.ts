@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { serveOpenApi } from '#control-plane/kube-apiserver/http/openapi/index'
-import { decodeUtf8, readProtobufFields } from '#control-plane/kube-apiserver/http/protobuf/wire-reader'
+import { serveOpenApi } from '#machines/control-plane/kube-apiserver/http/openapi/index'
+import { decodeUtf8, readProtobufFields } from '#machines/control-plane/kube-apiserver/http/protobuf/wire-reader'
 import { profile } from '#test/support/profile'
 
 const document = JSON.parse(serveOpenApi(profile, '/openapi/v2')?.body ?? '{}')

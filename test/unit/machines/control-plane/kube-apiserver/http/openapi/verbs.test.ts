@@ -4,7 +4,7 @@ import {
   buildOpenApiObjectOperations,
   buildOpenApiSubresourceOperations,
   type OpenApiResource,
-} from '#control-plane/kube-apiserver/http/openapi/verbs'
+} from '#machines/control-plane/kube-apiserver/http/openapi/verbs'
 import { profile } from '#test/support/profile'
 
 const describeResource = (resource: string): OpenApiResource => {

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { decodeExecStdin, encodeExecOutput, parsePodExecOptions } from '#control-plane/kube-apiserver/http/pods/exec'
+import {
+  decodeExecStdin,
+  encodeExecOutput,
+  parsePodExecOptions,
+} from '#machines/control-plane/kube-apiserver/http/pods/exec'
 
 const decodeMessages = (messages: readonly Uint8Array[]) =>
   messages.map((message) => [message[0], new TextDecoder().decode(message.slice(1))])

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { formatPodLog } from '#api/printers/pod-log'
-import { isLogContainerRunning, parsePodLogOptions } from '#control-plane/kube-apiserver/http/pods/log'
+import { isLogContainerRunning, parsePodLogOptions } from '#machines/control-plane/kube-apiserver/http/pods/log'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 
 const at = 1_767_225_600_000

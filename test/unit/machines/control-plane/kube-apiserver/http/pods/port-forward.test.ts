@@ -3,7 +3,7 @@ import {
   PORT_FORWARD_PROTOCOL,
   toPortForwardRequest,
   validatePortForward,
-} from '#control-plane/kube-apiserver/http/pods/port-forward'
+} from '#machines/control-plane/kube-apiserver/http/pods/port-forward'
 import type { ApiRequest } from '#protocol/api'
 import { makeApiObject, makeWatchCache } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 

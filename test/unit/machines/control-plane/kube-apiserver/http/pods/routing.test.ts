@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { routePodSubresource } from '#control-plane/kube-apiserver/http/pods/routing'
+import { routePodSubresource } from '#machines/control-plane/kube-apiserver/http/pods/routing'
 import type { ApiRequest, Subresource } from '#protocol/api'
 import { makeWatchCache } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { decodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/decode'
+import { decodeProtobuf } from '#machines/control-plane/kube-apiserver/http/protobuf/decode'
 import { profile } from '#test/support/profile'
 
 /** These helpers hand-encode protobuf input for the decoder. */

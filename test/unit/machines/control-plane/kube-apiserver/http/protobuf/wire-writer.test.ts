@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { decodeUtf8, readProtobufFields } from '#control-plane/kube-apiserver/http/protobuf/wire-reader'
+import { decodeUtf8, readProtobufFields } from '#machines/control-plane/kube-apiserver/http/protobuf/wire-reader'
 import {
   concatBytes,
   encodeProtobufBoolField,
   encodeProtobufMessageField,
   encodeProtobufStringField,
-} from '#control-plane/kube-apiserver/http/protobuf/wire-writer'
+} from '#machines/control-plane/kube-apiserver/http/protobuf/wire-writer'
 
 test('encoded fields round-trip through the reader', () => {
   const long = 'x'.repeat(300)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import { applyFieldValidation } from '#control-plane/kube-apiserver/http/request/field-validation'
+import { applyFieldValidation } from '#machines/control-plane/kube-apiserver/http/request/field-validation'
 import { profile } from '#test/support/profile'
 
 const configMaps = findResourceByName(profile, 'configmaps') as ResourceInfo

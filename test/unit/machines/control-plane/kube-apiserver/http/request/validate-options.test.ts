@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   type RawRequestOptions,
   validateRequestOptions,
-} from '#control-plane/kube-apiserver/http/request/validate-options'
+} from '#machines/control-plane/kube-apiserver/http/request/validate-options'
 
 const validate = (method: string, query: string, overrides: Partial<RawRequestOptions> = {}) =>
   validateRequestOptions({ method, query: new URLSearchParams(query), ...overrides })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { withGoFieldOrder } from '#control-plane/kube-apiserver/http/response/field-order'
+import { withGoFieldOrder } from '#machines/control-plane/kube-apiserver/http/response/field-order'
 
 test('orders fields like Go: type, then metadata, with map keys sorted', () => {
   const object = {

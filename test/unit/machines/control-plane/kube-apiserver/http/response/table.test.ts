@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import { toMetaTable } from '#control-plane/kube-apiserver/http/response/table'
-import type { ResponseFormat } from '#control-plane/kube-apiserver/http/types'
+import { toMetaTable } from '#machines/control-plane/kube-apiserver/http/response/table'
+import type { ResponseFormat } from '#machines/control-plane/kube-apiserver/http/types'
 import { profile } from '#test/support/profile'
 
 const format: ResponseFormat = {

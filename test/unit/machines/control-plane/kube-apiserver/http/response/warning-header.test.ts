@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { formatWarningHeader } from '#control-plane/kube-apiserver/http/response/warning-header'
+import { formatWarningHeader } from '#machines/control-plane/kube-apiserver/http/response/warning-header'
 
 test('duplicate warnings are sent once', () => {
   expect(formatWarningHeader(['a "b"', 'c', 'c'])).toBe('299 - "a \\"b\\"", 299 - "c"')

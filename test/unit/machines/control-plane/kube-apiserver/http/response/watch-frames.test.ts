@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findResourceByName } from '#api/schema/schema'
-import { encodeWatchFrames } from '#control-plane/kube-apiserver/http/response/watch-frames'
-import type { ResponseFormat } from '#control-plane/kube-apiserver/http/types'
+import { encodeWatchFrames } from '#machines/control-plane/kube-apiserver/http/response/watch-frames'
+import type { ResponseFormat } from '#machines/control-plane/kube-apiserver/http/types'
 import type { WatchEvents } from '#protocol/api'
 import { profile } from '#test/support/profile'
 

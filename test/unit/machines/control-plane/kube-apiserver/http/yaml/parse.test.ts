@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseYamlBody } from '#control-plane/kube-apiserver/http/yaml/parse'
+import { parseYamlBody } from '#machines/control-plane/kube-apiserver/http/yaml/parse'
 
 /** Invalid YAML documents and the errors that sigs.k8s.io/yaml v1.4.0 returns for them. */
 const invalidDocuments: readonly (readonly [text: string, error: string])[] = [

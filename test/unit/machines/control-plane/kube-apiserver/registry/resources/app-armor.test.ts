@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   applyAppArmorVersionSkew,
   getAppArmorWarnings,
-} from '#control-plane/kube-apiserver/registry/resources/app-armor'
+} from '#machines/control-plane/kube-apiserver/registry/resources/app-armor'
 import type { Pod } from '#protocol/objects'
 import { makeApiObject, makeWriteAttempt } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 import { FEATURES_1_32 } from '#test/unit/machines/shared/api/validation/collect-errors'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getRegistryStrategy } from '#control-plane/kube-apiserver/registry/strategy'
+import { getRegistryStrategy } from '#machines/control-plane/kube-apiserver/registry/strategy'
 import { getBuiltInResource, makeApiObject } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 
 const strategy = getRegistryStrategy(getBuiltInResource('daemonsets.apps'))

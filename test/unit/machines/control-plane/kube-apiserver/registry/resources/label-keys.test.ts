@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { applyAffinityLabelKeys } from '#control-plane/kube-apiserver/registry/resources/label-keys'
+import { applyAffinityLabelKeys } from '#machines/control-plane/kube-apiserver/registry/resources/label-keys'
 import type { Pod } from '#protocol/objects'
 import { makeApiObject } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   namespaceStrategy,
   prepareNamespaceFinalize,
-} from '#control-plane/kube-apiserver/registry/resources/namespaces'
+} from '#machines/control-plane/kube-apiserver/registry/resources/namespaces'
 import {
   getRejectionMessage,
   makeApiObject,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getRegistryStrategy } from '#control-plane/kube-apiserver/registry/strategy'
+import { getRegistryStrategy } from '#machines/control-plane/kube-apiserver/registry/strategy'
 import type { ApiObject } from '#protocol/objects'
 import { getBuiltInResource, makeApiObject } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { normalizeServiceSpecUpdate, serviceStrategy } from '#control-plane/kube-apiserver/registry/resources/services'
+import {
+  normalizeServiceSpecUpdate,
+  serviceStrategy,
+} from '#machines/control-plane/kube-apiserver/registry/resources/services'
 import type { Service } from '#protocol/objects'
 import { makeApiObject } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { prepareCsrApproval } from '#control-plane/kube-apiserver/registry/subresources/approval'
+import { prepareCsrApproval } from '#machines/control-plane/kube-apiserver/registry/subresources/approval'
 import type { ApiObject } from '#protocol/objects'
 import {
   getRejectionMessage,

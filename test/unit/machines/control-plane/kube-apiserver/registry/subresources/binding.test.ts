@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { preparePodBinding } from '#control-plane/kube-apiserver/registry/subresources/binding'
+import { preparePodBinding } from '#machines/control-plane/kube-apiserver/registry/subresources/binding'
 import type { Pod } from '#protocol/objects'
 import {
   getRejectionMessage,

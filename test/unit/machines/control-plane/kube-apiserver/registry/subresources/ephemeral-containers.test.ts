@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { withEphemeralContainers } from '#control-plane/kube-apiserver/registry/subresources/ephemeral-containers'
+import { withEphemeralContainers } from '#machines/control-plane/kube-apiserver/registry/subresources/ephemeral-containers'
 import type { Pod } from '#protocol/objects'
 
 const pod = (spec: object, labels = {}): Pod =>

@@ -11,7 +11,7 @@ import {
   isDryRun,
   newPdbStillProcessingError,
   updateEvictionResourceVersionPrecondition,
-} from '#control-plane/kube-apiserver/registry/subresources/eviction'
+} from '#machines/control-plane/kube-apiserver/registry/subresources/eviction'
 import type { ApiRequest } from '#protocol/api'
 import type { Pod, PodDisruptionBudget } from '#protocol/objects'
 import {

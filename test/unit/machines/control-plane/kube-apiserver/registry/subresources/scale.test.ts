@@ -4,7 +4,7 @@ import {
   prepareScaleUpdate,
   toScale,
   toScaleApplyConfiguration,
-} from '#control-plane/kube-apiserver/registry/subresources/scale'
+} from '#machines/control-plane/kube-apiserver/registry/subresources/scale'
 import {
   getRejectionMessage,
   makeApiObject,

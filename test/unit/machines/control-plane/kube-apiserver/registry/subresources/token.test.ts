@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import type { RegistryWriteAttempt } from '#control-plane/kube-apiserver/registry/attempt'
+import type { RegistryWriteAttempt } from '#machines/control-plane/kube-apiserver/registry/attempt'
 import {
   admitTokenRequest,
   completeTokenRequest,
   prepareTokenRequest,
   type TokenRequest,
-} from '#control-plane/kube-apiserver/registry/subresources/token'
+} from '#machines/control-plane/kube-apiserver/registry/subresources/token'
 import type { ApiObject } from '#protocol/objects'
 import {
   makeApiObject,

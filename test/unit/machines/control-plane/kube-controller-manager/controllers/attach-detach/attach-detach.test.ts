@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import {
   ATTACH_DETACH_CACHES,
   attachDetachControllerMachine,
-} from '#control-plane/kube-controller-manager/controllers/attach-detach/attach-detach'
-import { formatMultiAttachError } from '#control-plane/kube-controller-manager/controllers/attach-detach/desired-state'
-import type { OperationInput } from '#control-plane/kube-controller-manager/controllers/attach-detach/operation'
+} from '#machines/control-plane/kube-controller-manager/controllers/attach-detach/attach-detach'
+import { formatMultiAttachError } from '#machines/control-plane/kube-controller-manager/controllers/attach-detach/desired-state'
+import type { OperationInput } from '#machines/control-plane/kube-controller-manager/controllers/attach-detach/operation'
 import type { ApiObject } from '#protocol/objects'
 import {
   cacheChangedEvent,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { attachDetachOperationMachine } from '#control-plane/kube-controller-manager/controllers/attach-detach/operation'
+import { attachDetachOperationMachine } from '#machines/control-plane/kube-controller-manager/controllers/attach-detach/operation'
 import type { ApiObject } from '#protocol/objects'
 import { makeCaches, makeRunningPod, objectInput } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -5,10 +5,13 @@ import {
   SIGNING_REQUESTS,
   type SigningRequest,
 } from '#api/authentication/x509'
-import { csrApprovalMachine } from '#control-plane/kube-controller-manager/controllers/certificates/approval'
-import { issueCertificate } from '#control-plane/kube-controller-manager/controllers/certificates/authority'
-import { csrCleanupMachine, HOUR_MS } from '#control-plane/kube-controller-manager/controllers/certificates/cleanup'
-import { csrSigningMachine } from '#control-plane/kube-controller-manager/controllers/certificates/signing'
+import { csrApprovalMachine } from '#machines/control-plane/kube-controller-manager/controllers/certificates/approval'
+import { issueCertificate } from '#machines/control-plane/kube-controller-manager/controllers/certificates/authority'
+import {
+  csrCleanupMachine,
+  HOUR_MS,
+} from '#machines/control-plane/kube-controller-manager/controllers/certificates/cleanup'
+import { csrSigningMachine } from '#machines/control-plane/kube-controller-manager/controllers/certificates/signing'
 import { getRecordedSigningRequest } from '#test/support/certificates/recording'
 import { makeCaches, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -1,5 +1,5 @@
 /** ClusterRole fixtures for aggregation tests. */
-import type { ClusterRole } from '#control-plane/kube-controller-manager/controllers/clusterrole-aggregation/rules'
+import type { ClusterRole } from '#machines/control-plane/kube-controller-manager/controllers/clusterrole-aggregation/rules'
 
 interface RoleOptions {
   /** The role to which this role contributes its rules. */

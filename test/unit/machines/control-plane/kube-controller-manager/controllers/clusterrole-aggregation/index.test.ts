@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   aggregatedClusterRoleMachine,
   clusterRoleAggregationController,
-} from '#control-plane/kube-controller-manager/controllers/clusterrole-aggregation/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/clusterrole-aggregation/index'
 import { makeCaches, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
 import { makeClusterRole } from './fixtures.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { aggregateClusterRoleRules } from '#control-plane/kube-controller-manager/controllers/clusterrole-aggregation/rules'
+import { aggregateClusterRoleRules } from '#machines/control-plane/kube-controller-manager/controllers/clusterrole-aggregation/rules'
 import { makeClusterRole } from './fixtures.ts'
 
 const pods = { verbs: ['get'], apiGroups: [''], resources: ['pods'] }

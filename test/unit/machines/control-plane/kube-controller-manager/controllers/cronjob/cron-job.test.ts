@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { cronJobMachine } from '#control-plane/kube-controller-manager/controllers/cronjob/cron-job'
-import { cronJobController } from '#control-plane/kube-controller-manager/controllers/cronjob/index'
+import { cronJobMachine } from '#machines/control-plane/kube-controller-manager/controllers/cronjob/cron-job'
+import { cronJobController } from '#machines/control-plane/kube-controller-manager/controllers/cronjob/index'
 import type { CronJob, Job } from '#protocol/objects'
 import { objectInput } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -1,8 +1,9 @@
 /** Fixtures: a CronJob that runs every minute, and its Jobs. Syncs run at midnight, one day after the epoch. */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, batch, CronJob, Job } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 
 export const MIDNIGHT = '1970-01-02T00:00:00Z'
 export const MINUTE_BEFORE_MIDNIGHT = '1970-01-01T23:59:00Z'

@@ -5,7 +5,7 @@ import {
   findUnexpectedJobs,
   processFinishedJobs,
   removeActiveJob,
-} from '#control-plane/kube-controller-manager/controllers/cronjob/observed-state'
+} from '#machines/control-plane/kube-controller-manager/controllers/cronjob/observed-state'
 import type { Job } from '#protocol/objects'
 import { MIDNIGHT, MINUTE_BEFORE_MIDNIGHT, makeActiveStatus, makeCronJob, makeJob } from './fixtures.ts'
 

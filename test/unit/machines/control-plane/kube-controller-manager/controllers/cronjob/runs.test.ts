@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { formatRfc3339, parseTime } from '#base/time/time'
-import { getJobFromTemplate } from '#control-plane/kube-controller-manager/controllers/cronjob/new-job'
+import { getJobFromTemplate } from '#machines/control-plane/kube-controller-manager/controllers/cronjob/new-job'
 import {
   computeNextCronJobRunDelayMs,
   findDueCronJobRun,
-} from '#control-plane/kube-controller-manager/controllers/cronjob/runs'
+} from '#machines/control-plane/kube-controller-manager/controllers/cronjob/runs'
 import type { batch, Job } from '#protocol/objects'
 import { makeCronJob } from './fixtures.ts'
 

@@ -3,7 +3,7 @@ import { formatRfc3339, parseTime } from '#base/time/time'
 import {
   findNextScheduleTime,
   parseCronSchedule,
-} from '#control-plane/kube-controller-manager/controllers/cronjob/schedule'
+} from '#machines/control-plane/kube-controller-manager/controllers/cronjob/schedule'
 
 const listActivations = (schedule: string, from: string, count: number, zone?: string): readonly string[] => {
   const activations: string[] = []

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { daemonSetController } from '#control-plane/kube-controller-manager/controllers/daemonset/controller'
+import { daemonSetController } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/controller'
 import type { ApiObject } from '#protocol/objects'
 import { makeCaches, makeDaemonPod, makeDaemonSet, makeNode, makeRevision, makeTaint } from './fixtures.ts'
 

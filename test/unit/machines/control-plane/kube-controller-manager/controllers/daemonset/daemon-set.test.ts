@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { daemonSetMachine } from '#control-plane/kube-controller-manager/controllers/daemonset/daemon-set'
+import { daemonSetMachine } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/daemon-set'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'

@@ -1,10 +1,10 @@
 /** Fixtures for DaemonSet tests: DaemonSets, pods, revisions, nodes and informer caches. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import { buildTemplatePatch } from '#client/controller/history'
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, type apps, type DaemonSet, type Node, objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makePod } from '#test/support/make-pod'
 
 export const LABELS = { app: 'log' }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { buildDaemonPod } from '#control-plane/kube-controller-manager/controllers/daemonset/new-pod'
+import { buildDaemonPod } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/new-pod'
 import { LABELS, makeDaemonSet } from './fixtures.ts'
 
 const preferred = [{ weight: 1, preference: {} }]

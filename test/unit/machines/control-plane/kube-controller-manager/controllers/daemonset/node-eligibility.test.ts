@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getNodeEligibility } from '#control-plane/kube-controller-manager/controllers/daemonset/node-eligibility'
+import { getNodeEligibility } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/node-eligibility'
 import type { core } from '#protocol/objects'
 import { makeDaemonSet, makeNode, makeTaint } from './fixtures.ts'
 

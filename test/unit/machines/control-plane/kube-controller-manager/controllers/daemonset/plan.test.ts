@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest'
-import { BURST_REPLICAS, planDaemonPodChanges } from '#control-plane/kube-controller-manager/controllers/daemonset/plan'
+import {
+  BURST_REPLICAS,
+  planDaemonPodChanges,
+} from '#machines/control-plane/kube-controller-manager/controllers/daemonset/plan'
 import {
   type DaemonSetSyncContext,
   EMPTY_SYNC_STATE,
-} from '#control-plane/kube-controller-manager/controllers/daemonset/sync'
-import { NO_FAILED_POD_BACKOFFS } from '#control-plane/kube-controller-manager/controllers/daemonset/terminated-pods'
+} from '#machines/control-plane/kube-controller-manager/controllers/daemonset/sync'
+import { NO_FAILED_POD_BACKOFFS } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/terminated-pods'
 import type { DaemonSet, Node, Pod } from '#protocol/objects'
 import { indexByKey, makeCaches, makeDaemonPod, makeDaemonSet, makeNode, makeRevision } from './fixtures.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { computeDaemonPodDiff } from '#control-plane/kube-controller-manager/controllers/daemonset/pod-diff'
-import { groupDaemonPodsByNode } from '#control-plane/kube-controller-manager/controllers/daemonset/pods-by-node'
+import { computeDaemonPodDiff } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/pod-diff'
+import { groupDaemonPodsByNode } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/pods-by-node'
 import type { DaemonSet, Node, Pod } from '#protocol/objects'
 import { HASH, indexByKey, makeDaemonPod, makeDaemonSet, makeNode, makeTaint, surgeStrategy } from './fixtures.ts'
 

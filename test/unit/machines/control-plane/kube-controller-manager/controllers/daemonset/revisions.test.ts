@@ -5,7 +5,7 @@ import {
   findCurrentRevision,
   findRevisionsToPrune,
   isNewestRevision,
-} from '#control-plane/kube-controller-manager/controllers/daemonset/revisions'
+} from '#machines/control-plane/kube-controller-manager/controllers/daemonset/revisions'
 import type { DaemonSet } from '#protocol/objects'
 import { readJsonFile } from '#test/reference/recording-files'
 import { features } from '#test/support/profile'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { groupDaemonPodsByNode } from '#control-plane/kube-controller-manager/controllers/daemonset/pods-by-node'
-import { planRollingUpdateStep } from '#control-plane/kube-controller-manager/controllers/daemonset/rollout'
+import { groupDaemonPodsByNode } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/pods-by-node'
+import { planRollingUpdateStep } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/rollout'
 import type { DaemonSet, Node, Pod } from '#protocol/objects'
 import {
   HASH,

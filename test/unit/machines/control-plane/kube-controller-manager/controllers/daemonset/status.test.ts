@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { groupDaemonPodsByNode } from '#control-plane/kube-controller-manager/controllers/daemonset/pods-by-node'
+import { groupDaemonPodsByNode } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/pods-by-node'
 import {
   computeDaemonSetStatus,
   countDaemonSetNodes,
   getAvailabilityRecheckMs,
-} from '#control-plane/kube-controller-manager/controllers/daemonset/status'
+} from '#machines/control-plane/kube-controller-manager/controllers/daemonset/status'
 import { HASH, indexByKey, makeDaemonPod, makeDaemonSet, makeNode, makeTaint } from './fixtures.ts'
 
 const NOW_MS = 86_400_000

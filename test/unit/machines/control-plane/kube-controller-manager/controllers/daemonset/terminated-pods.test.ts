@@ -3,7 +3,7 @@ import {
   type FailedPodBackoffs,
   NO_FAILED_POD_BACKOFFS,
   planTerminatedPodRemoval,
-} from '#control-plane/kube-controller-manager/controllers/daemonset/terminated-pods'
+} from '#machines/control-plane/kube-controller-manager/controllers/daemonset/terminated-pods'
 import { makeDaemonPod, makeDaemonSet } from './fixtures.ts'
 
 const failed = makeDaemonPod('one', 'a', { phase: 'Failed' })

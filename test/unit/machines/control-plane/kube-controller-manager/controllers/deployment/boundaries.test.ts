@@ -1,19 +1,19 @@
 /** Each rule of a rollout in a case where it alone decides the outcome. */
 import { describe, expect, test } from 'vitest'
 import { findStatusCondition } from '#api/meta/conditions'
-import { findReplicaSetsToCleanUp } from '#control-plane/kube-controller-manager/controllers/deployment/history'
-import { areOldPodsRunning } from '#control-plane/kube-controller-manager/controllers/deployment/old-pods'
+import { findReplicaSetsToCleanUp } from '#machines/control-plane/kube-controller-manager/controllers/deployment/history'
+import { areOldPodsRunning } from '#machines/control-plane/kube-controller-manager/controllers/deployment/old-pods'
 import {
   calculateDeploymentStatus,
   calculateRolloutStatus,
   computeProgressCheckDelayMs,
   isDeploymentComplete,
-} from '#control-plane/kube-controller-manager/controllers/deployment/progress'
+} from '#machines/control-plane/kube-controller-manager/controllers/deployment/progress'
 import {
   computeNewReplicaSetSize,
   planDeploymentScaling,
   reconcileOldReplicaSets,
-} from '#control-plane/kube-controller-manager/controllers/deployment/scaling'
+} from '#machines/control-plane/kube-controller-manager/controllers/deployment/scaling'
 import { makeCache, makeDeployment, makePodOwnedBy, makeReplicaSet } from './fixtures.ts'
 
 const rolling = (replicas: number, maxSurge: number, maxUnavailable: number) =>

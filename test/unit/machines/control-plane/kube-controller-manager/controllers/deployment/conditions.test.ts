@@ -4,7 +4,7 @@ import {
   newDeploymentCondition,
   removeDeploymentCondition,
   setDeploymentCondition,
-} from '#control-plane/kube-controller-manager/controllers/deployment/conditions'
+} from '#machines/control-plane/kube-controller-manager/controllers/deployment/conditions'
 
 const first = newDeploymentCondition('Progressing', 'True', 'NewReplicaSetCreated', 'Created new replica set "web"', 0)
 const other = newDeploymentCondition('Available', 'True', 'MinimumReplicasAvailable', '', 0)

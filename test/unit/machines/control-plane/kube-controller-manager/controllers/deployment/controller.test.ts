@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { deploymentController } from '#control-plane/kube-controller-manager/controllers/deployment/controller'
+import { deploymentController } from '#machines/control-plane/kube-controller-manager/controllers/deployment/controller'
 import type { ApiObject } from '#protocol/objects'
 import { makeCaches, makeDeployment, makePodOwnedBy, makeReplicaSet } from './fixtures.ts'
 

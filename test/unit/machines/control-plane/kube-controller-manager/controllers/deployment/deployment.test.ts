@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { deploymentMachine } from '#control-plane/kube-controller-manager/controllers/deployment/deployment'
+import { deploymentMachine } from '#machines/control-plane/kube-controller-manager/controllers/deployment/deployment'
 import type { InformerCaches, ObjectReconcilerInput } from '#protocol/cache'
 import type { Deployment, Pod, ReplicaSet } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -1,10 +1,10 @@
 /** Deployments, their ReplicaSets and the caches that hold them, for tests. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
-import { buildNewReplicaSet } from '#control-plane/kube-controller-manager/controllers/deployment/new-replica-set'
+import { buildNewReplicaSet } from '#machines/control-plane/kube-controller-manager/controllers/deployment/new-replica-set'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Deployment, Pod, ReplicaSet } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makePod } from '#test/support/make-pod'
 import { features } from '#test/support/profile'
 

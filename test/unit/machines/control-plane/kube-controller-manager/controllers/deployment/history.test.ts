@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findReplicaSetsToCleanUp } from '#control-plane/kube-controller-manager/controllers/deployment/history'
+import { findReplicaSetsToCleanUp } from '#machines/control-plane/kube-controller-manager/controllers/deployment/history'
 import { makeDeployment, makeReplicaSet } from './fixtures.ts'
 
 const makeOldReplicaSet = (revision: number, metadata = {}, status = {}) =>

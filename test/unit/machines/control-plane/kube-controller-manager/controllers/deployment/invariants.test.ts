@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { deploymentMachine } from '#control-plane/kube-controller-manager/controllers/deployment/deployment'
-import { deploymentInvariants } from '#control-plane/kube-controller-manager/controllers/deployment/invariants'
+import { type CallEffect, call, type Effect } from '#actor-model/contract'
+import { deploymentMachine } from '#machines/control-plane/kube-controller-manager/controllers/deployment/deployment'
+import { deploymentInvariants } from '#machines/control-plane/kube-controller-manager/controllers/deployment/invariants'
 import type { ApiRequest } from '#protocol/api'
 import type { ReplicaSet } from '#protocol/objects'
-import { type CallEffect, call, type Effect } from '#runtime/actor/contract'
 import { objectInput } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
 import {

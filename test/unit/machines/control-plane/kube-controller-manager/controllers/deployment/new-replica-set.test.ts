@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { buildNewReplicaSet } from '#control-plane/kube-controller-manager/controllers/deployment/new-replica-set'
+import { buildNewReplicaSet } from '#machines/control-plane/kube-controller-manager/controllers/deployment/new-replica-set'
 import { features } from '#test/support/profile'
 import { makeDeployment, makeReplicaSet } from './fixtures.ts'
 

@@ -15,7 +15,7 @@ import {
   withCreateErrorCondition,
   withPausedCondition,
   withReplicaSetCreatedCondition,
-} from '#control-plane/kube-controller-manager/controllers/deployment/observed-state'
+} from '#machines/control-plane/kube-controller-manager/controllers/deployment/observed-state'
 import { makeCaches, makeDeployment, makeReplicaSet, OLD_REPLICA_SET_NAME } from './fixtures.ts'
 
 const set = makeReplicaSet('img:1', 4)

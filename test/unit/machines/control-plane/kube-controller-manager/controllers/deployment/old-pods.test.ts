@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { areOldPodsRunning } from '#control-plane/kube-controller-manager/controllers/deployment/old-pods'
+import { areOldPodsRunning } from '#machines/control-plane/kube-controller-manager/controllers/deployment/old-pods'
 import { makeCache, makeDeployment, makePodOwnedBy, makeReplicaSet } from './fixtures.ts'
 
 const old = makeReplicaSet('img:1', 0, {})

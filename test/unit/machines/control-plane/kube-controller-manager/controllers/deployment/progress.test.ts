@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { findStatusCondition } from '#api/meta/conditions'
-import { newDeploymentCondition } from '#control-plane/kube-controller-manager/controllers/deployment/conditions'
+import { newDeploymentCondition } from '#machines/control-plane/kube-controller-manager/controllers/deployment/conditions'
 import {
   calculateDeploymentStatus,
   calculateRolloutStatus,
   computeProgressCheckDelayMs,
-} from '#control-plane/kube-controller-manager/controllers/deployment/progress'
+} from '#machines/control-plane/kube-controller-manager/controllers/deployment/progress'
 import { makeDeployment, makeReplicaSet, OLD_REPLICA_SET_NAME } from './fixtures.ts'
 
 const progressing = (reason: string, at = 0, status: 'True' | 'False' | 'Unknown' = 'True') =>

@@ -7,7 +7,7 @@ import {
   findNewReplicaSet,
   findOldReplicaSets,
   hasSamePodTemplate,
-} from '#control-plane/kube-controller-manager/controllers/deployment/replica-sets'
+} from '#machines/control-plane/kube-controller-manager/controllers/deployment/replica-sets'
 import { makeDeployment, makePodTemplate, makeReplicaSet } from './fixtures.ts'
 
 const a = makeReplicaSet('img:1', 2, {}, { created: 1, revision: 3 })

@@ -4,7 +4,7 @@ import {
   getRevisionAnnotation,
   setNewReplicaSetAnnotations,
   setReplicasAnnotations,
-} from '#control-plane/kube-controller-manager/controllers/deployment/revision'
+} from '#machines/control-plane/kube-controller-manager/controllers/deployment/revision'
 import { makeDeployment, makeReplicaSet } from './fixtures.ts'
 
 const REVISION = 'deployment.kubernetes.io/revision'

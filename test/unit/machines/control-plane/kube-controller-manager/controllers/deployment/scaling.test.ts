@@ -8,8 +8,8 @@ import {
   reconcileNewReplicaSet,
   reconcileOldReplicaSets,
   type ScaleOperation,
-} from '#control-plane/kube-controller-manager/controllers/deployment/scaling'
-import { computeMaxUnavailable } from '#control-plane/kube-controller-manager/controllers/deployment/surge'
+} from '#machines/control-plane/kube-controller-manager/controllers/deployment/scaling'
+import { computeMaxUnavailable } from '#machines/control-plane/kube-controller-manager/controllers/deployment/surge'
 import type { ReplicaSet } from '#protocol/objects'
 import { makeDeployment, makeReplicaSet, NEW_REPLICA_SET_NAME, OLD_REPLICA_SET_NAME } from './fixtures.ts'
 

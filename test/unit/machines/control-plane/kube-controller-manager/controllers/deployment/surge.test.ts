@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   computeMaxSurge,
   computeMaxUnavailable,
-} from '#control-plane/kube-controller-manager/controllers/deployment/surge'
+} from '#machines/control-plane/kube-controller-manager/controllers/deployment/surge'
 import { makeDeployment } from './fixtures.ts'
 
 test.each([

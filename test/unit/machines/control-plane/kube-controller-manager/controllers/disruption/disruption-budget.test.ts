@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { disruptionBudgetMachine } from '#control-plane/kube-controller-manager/controllers/disruption/disruption-budget'
+import { disruptionBudgetMachine } from '#machines/control-plane/kube-controller-manager/controllers/disruption/disruption-budget'
 import type { Pod } from '#protocol/objects'
 import { makeCaches, makeRunningPod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { BUDGETS, makeBudget, makeOwnedPod, makeOwnerReference, makeWorkload } from '#test/support/fixtures/disruption'

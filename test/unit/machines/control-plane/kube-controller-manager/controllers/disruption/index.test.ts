@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   disruptionController,
   podDisruptionController,
-} from '#control-plane/kube-controller-manager/controllers/disruption/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/disruption/index'
 import { CREATION_TIMESTAMP, makeCaches, makeRunningPod } from '#test/support/fixtures/controllers'
 import { BUDGETS, makeBudget } from '#test/support/fixtures/disruption'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { podDisruptionMachine } from '#control-plane/kube-controller-manager/controllers/disruption/pod-disruption'
+import { podDisruptionMachine } from '#machines/control-plane/kube-controller-manager/controllers/disruption/pod-disruption'
 import type { Pod } from '#protocol/objects'
 import { makeCaches, makeRunningPod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { BUDGETS, makeBudget } from '#test/support/fixtures/disruption'

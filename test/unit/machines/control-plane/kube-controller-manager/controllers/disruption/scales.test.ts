@@ -3,7 +3,7 @@ import {
   getExpectedScale,
   getScaleSubresourceRef,
   parseScaleResponse,
-} from '#control-plane/kube-controller-manager/controllers/disruption/scales'
+} from '#machines/control-plane/kube-controller-manager/controllers/disruption/scales'
 import { makeCaches, makeRunningPod } from '#test/support/fixtures/controllers'
 import { makeOwnedPod, makeOwnerReference, makeWorkload } from '#test/support/fixtures/disruption'
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   getTimeUntilDisruptionStaleMs,
   resetDisruptionTargetCondition,
-} from '#control-plane/kube-controller-manager/controllers/disruption/stale-condition'
+} from '#machines/control-plane/kube-controller-manager/controllers/disruption/stale-condition'
 import { CREATION_TIMESTAMP, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 
 const makeDisruptionTarget = (overrides: object = {}, status: object = {}, metadata: object = {}) =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { computeDesiredEndpoints } from '#control-plane/kube-controller-manager/controllers/endpoints/desired-endpoints'
+import { computeDesiredEndpoints } from '#machines/control-plane/kube-controller-manager/controllers/endpoints/desired-endpoints'
 import type { Endpoints } from '#protocol/objects'
 import { CREATION_TIMESTAMP, makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 import { features } from '#test/support/profile'

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   endpointsController,
   endpointsRegistration,
-} from '#control-plane/kube-controller-manager/controllers/endpoints/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpoints/index'
 import { makeCaches, makeObject, makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const view = makeCaches({ services: [makeService('web')], pods: [], endpoints: [] })

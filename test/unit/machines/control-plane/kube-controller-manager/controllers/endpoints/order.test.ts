@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   sortEndpointPorts,
   sortEndpointSubsets,
-} from '#control-plane/kube-controller-manager/controllers/endpoints/order'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpoints/order'
 
 test('sorts the kube-dns ports as a real cluster does', () => {
   const ports = [

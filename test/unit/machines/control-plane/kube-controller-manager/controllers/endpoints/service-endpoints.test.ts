@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { computeDesiredEndpoints } from '#control-plane/kube-controller-manager/controllers/endpoints/desired-endpoints'
-import { serviceEndpointsMachine } from '#control-plane/kube-controller-manager/controllers/endpoints/service-endpoints'
+import { computeDesiredEndpoints } from '#machines/control-plane/kube-controller-manager/controllers/endpoints/desired-endpoints'
+import { serviceEndpointsMachine } from '#machines/control-plane/kube-controller-manager/controllers/endpoints/service-endpoints'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, Endpoints } from '#protocol/objects'
 import {

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import {
   endpointSliceMirroringController,
   mirroredEndpointsMachine,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice-mirroring/index'
-import { planMirroredSlices } from '#control-plane/kube-controller-manager/controllers/endpointslice-mirroring/reconciler'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice-mirroring/index'
+import { planMirroredSlices } from '#machines/control-plane/kube-controller-manager/controllers/endpointslice-mirroring/reconciler'
 import type { ApiObject, Endpoints } from '#protocol/objects'
 import {
   makeCaches,

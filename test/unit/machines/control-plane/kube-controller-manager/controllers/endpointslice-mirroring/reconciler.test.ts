@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import {
   MAX_MIRRORED_ENDPOINTS_PER_SUBSET,
   planMirroredSlices,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice-mirroring/reconciler'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice-mirroring/reconciler'
 import type { EndpointSlice, Endpoints } from '#protocol/objects'
 import { makeObject } from '#test/support/fixtures/controllers'
 

@@ -5,7 +5,7 @@ import {
   getEndpointPorts,
   podToEndpoint,
   toPortMapKey,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/endpoint'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/endpoint'
 import { makeNode, makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const zoned = makeNode('node-1', 'True', { metadata: { labels: { 'topology.kubernetes.io/zone': 'za' } } })

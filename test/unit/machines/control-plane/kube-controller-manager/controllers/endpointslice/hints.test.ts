@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import {
   getTrafficDistribution,
   setDistributionHints,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/hints'
-import { newEndpointSlice } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/hints'
+import { newEndpointSlice } from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import { makeService } from '#test/support/fixtures/controllers'
 
 const preferCloseService = makeService('web', { trafficDistribution: 'PreferClose' })

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import {
   endpointSliceController,
   endpointSliceRegistration,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/index'
 import {
   newEndpointSlice,
   serializeEndpointSliceDraft,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { ApiObject, Node } from '#protocol/objects'
 import { makeCaches, makeNode, makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 

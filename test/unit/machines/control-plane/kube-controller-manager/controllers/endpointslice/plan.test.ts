@@ -2,12 +2,12 @@ import { describe, expect, test } from 'vitest'
 import {
   type EndpointSlicePlan,
   planEndpointSlices,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/plan'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/plan'
 import {
   type EndpointSliceDraft,
   newEndpointSlice,
   serializeEndpointSliceDraft,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { EndpointSlice, Node, Pod, Service } from '#protocol/objects'
 import { makeNode, makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { serviceSlicesMachine } from '#control-plane/kube-controller-manager/controllers/endpointslice/service-slices'
+import { serviceSlicesMachine } from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/service-slices'
 import {
   newEndpointSlice,
   serializeEndpointSliceDraft,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, EndpointSlice, Service } from '#protocol/objects'
 import {

@@ -4,7 +4,7 @@ import {
   hasStaleEndpointSlices,
   trackEndpointSliceDeletion,
   trackEndpointSliceWrite,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/slice-tracker'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/slice-tracker'
 import type { EndpointSlice } from '#protocol/objects'
 import { makeObject } from '#test/support/fixtures/controllers'
 

@@ -6,7 +6,7 @@ import {
   newEndpointSlice,
   serializeEndpointSliceDraft,
   toEndpointSliceDraft,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { EndpointSlice } from '#protocol/objects'
 import { makeService } from '#test/support/fixtures/controllers'
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { newEndpointSlice } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
+import { newEndpointSlice } from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import {
   addTopologyAwareHints,
   getTopologyHintEvents,
   isTopologyAware,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/topology-aware'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/topology-aware'
 import { makeService } from '#test/support/fixtures/controllers'
 
 const aware = makeService('web', {}, { annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } })

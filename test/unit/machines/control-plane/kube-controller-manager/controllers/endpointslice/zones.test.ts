@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   allocateEndpointsToZones,
   computeZoneCpuRatios,
-} from '#control-plane/kube-controller-manager/controllers/endpointslice/zones'
+} from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/zones'
 import type { Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makeNode } from '#test/support/fixtures/controllers'
 
 const makeZonedNode = (name: string, zone: string, cpu = '4', labels = {}): Node =>

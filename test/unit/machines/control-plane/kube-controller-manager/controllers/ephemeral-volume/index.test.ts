@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   ephemeralVolumeController,
   ephemeralVolumesMachine,
-} from '#control-plane/kube-controller-manager/controllers/ephemeral-volume/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/ephemeral-volume/index'
 import type { ApiObject } from '#protocol/objects'
 import { makeRunningPod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   getAbsentOwnerKeys,
   toAbsentOwnerKey,
-} from '#control-plane/kube-controller-manager/controllers/garbage-collector/absent-owners'
+} from '#machines/control-plane/kube-controller-manager/controllers/garbage-collector/absent-owners'
 
 const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'a', uid: 'u' }
 const item = { uid: 'x', resource: 'secrets', apiVersion: 'v1', kind: 'Secret', namespace: 'shop', name: 's' }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#client/discovery'
-import { createGarbageCollectorMachine } from '#control-plane/kube-controller-manager/controllers/garbage-collector/garbage-collector'
-import { createGarbageCollectorRegistration } from '#control-plane/kube-controller-manager/controllers/garbage-collector/index'
+import { createGarbageCollectorMachine } from '#machines/control-plane/kube-controller-manager/controllers/garbage-collector/garbage-collector'
+import { createGarbageCollectorRegistration } from '#machines/control-plane/kube-controller-manager/controllers/garbage-collector/index'
 import type { ApiObject } from '#protocol/objects'
 import {
   cacheChangedEvent,

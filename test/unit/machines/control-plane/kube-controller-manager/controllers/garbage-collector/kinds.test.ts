@@ -3,7 +3,7 @@ import { resolveKind } from '#client/discovery'
 import {
   isCustomResourceKind,
   listGarbageCollectedKinds,
-} from '#control-plane/kube-controller-manager/controllers/garbage-collector/kinds'
+} from '#machines/control-plane/kube-controller-manager/controllers/garbage-collector/kinds'
 import { WIDGETS } from '#test/support/fixtures/controllers'
 
 test('watches workload resources and Leases but not Events', () => {

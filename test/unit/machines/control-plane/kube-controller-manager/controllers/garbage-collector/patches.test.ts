@@ -5,7 +5,7 @@ import {
   buildRemoveFinalizerPatch,
   buildUnblockOwnersMergePatch,
   buildUnblockOwnersStrategicPatch,
-} from '#control-plane/kube-controller-manager/controllers/garbage-collector/patches'
+} from '#machines/control-plane/kube-controller-manager/controllers/garbage-collector/patches'
 import { makeObject } from '#test/support/fixtures/controllers'
 
 test('removes owner references by UID', () => {

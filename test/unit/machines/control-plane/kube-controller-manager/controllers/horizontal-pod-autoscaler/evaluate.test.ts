@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { evaluateHpa } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/evaluate'
-import { EMPTY_HPA_HISTORY } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/history'
-import { parsePodMetrics } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/samples'
+import { evaluateHpa } from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/evaluate'
+import { EMPTY_HPA_HISTORY } from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/history'
+import { parsePodMetrics } from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/samples'
 import { makeHpa, makeMetricsResponse, makeWorkerPods, NOON } from './fixtures.ts'
 
 const amounts = fc.array(fc.integer({ min: 0, max: 1_000 }), { minLength: 1, maxLength: 9 })

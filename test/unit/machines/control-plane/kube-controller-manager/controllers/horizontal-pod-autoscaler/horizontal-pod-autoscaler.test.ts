@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
-import { createHpaMachine } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/horizontal-pod-autoscaler'
-import { horizontalPodAutoscalerController } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/index'
+import { createHpaMachine } from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/horizontal-pod-autoscaler'
+import { horizontalPodAutoscalerController } from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/index'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, autoscaling, HorizontalPodAutoscaler, Pod } from '#protocol/objects'
 import {

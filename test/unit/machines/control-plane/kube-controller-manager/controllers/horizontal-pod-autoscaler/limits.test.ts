@@ -5,15 +5,15 @@ import {
   type HpaHistory,
   recordInitialHpaRecommendation,
   storeScaleEvent,
-} from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/history'
+} from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/history'
 import {
   convertDesiredReplicasWithBehaviorRate,
   convertDesiredReplicasWithRules,
-} from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/limits'
+} from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/limits'
 import {
   stabilizeRecommendation,
   stabilizeRecommendationWithBehaviors,
-} from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/stabilization'
+} from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/stabilization'
 import type { autoscaling } from '#protocol/objects'
 
 const NOW = 1_000_000

@@ -3,8 +3,8 @@ import {
   computeReplicasByAverageValue,
   computeReplicasByUtilization,
   type ReplicaCalculatorInput,
-} from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/replica-calculator'
-import { parsePodMetrics } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/samples'
+} from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/replica-calculator'
+import { parsePodMetrics } from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/samples'
 import type { Pod } from '#protocol/objects'
 import { errorResponse, listResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeMetricsResponse, makePodMetrics, makeWorkerPod, makeWorkerPods, NOON } from './fixtures.ts'

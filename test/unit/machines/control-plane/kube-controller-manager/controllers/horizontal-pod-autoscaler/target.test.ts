@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { resolveScaleTarget } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/target'
+import { resolveScaleTarget } from '#machines/control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/target'
 import { makeCaches, WIDGETS } from '#test/support/fixtures/controllers'
 import { makeHpa } from './fixtures.ts'
 

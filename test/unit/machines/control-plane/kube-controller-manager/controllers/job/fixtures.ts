@@ -1,9 +1,9 @@
 /** Fixtures: Jobs, their pods and informer caches. Syncs run one day after the epoch. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, batch, Job, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makePod } from '#test/support/make-pod'
 
 export const NOW_MS = 86_400_000

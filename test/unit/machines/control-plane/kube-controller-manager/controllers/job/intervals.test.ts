@@ -8,7 +8,7 @@ import {
   findFirstUnusedJobIndexes,
   formatJobIndexIntervals,
   parseJobIndexIntervals,
-} from '#control-plane/kube-controller-manager/controllers/job/intervals'
+} from '#machines/control-plane/kube-controller-manager/controllers/job/intervals'
 
 test.each([
   ['', 9, '', 0],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
-import { jobMachine } from '#control-plane/kube-controller-manager/controllers/job/job'
+import { jobMachine } from '#machines/control-plane/kube-controller-manager/controllers/job/job'
 import type { InformerCaches, ObjectReconcilerInput } from '#protocol/cache'
 import type { batch, Job, Pod } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

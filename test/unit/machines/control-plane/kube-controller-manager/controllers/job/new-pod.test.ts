@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { buildJobPod } from '#control-plane/kube-controller-manager/controllers/job/new-pod'
+import { buildJobPod } from '#machines/control-plane/kube-controller-manager/controllers/job/new-pod'
 import type { Job, Pod } from '#protocol/objects'
 import { makeIndexedJob, makeJob, makeJobPod } from './fixtures.ts'
 

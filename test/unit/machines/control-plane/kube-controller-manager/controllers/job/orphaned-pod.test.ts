@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { jobController } from '#control-plane/kube-controller-manager/controllers/job/controller'
+import { jobController } from '#machines/control-plane/kube-controller-manager/controllers/job/controller'
 import {
   orphanedJobPodController,
   orphanedJobPodMachine,
-} from '#control-plane/kube-controller-manager/controllers/job/orphaned-pod'
+} from '#machines/control-plane/kube-controller-manager/controllers/job/orphaned-pod'
 import type { ApiObject, Job, Pod } from '#protocol/objects'
 import { startMachine } from '#test/support/machine-harness'
 import { asEvent } from '#test/unit/machines/shared/client/response-fixtures'

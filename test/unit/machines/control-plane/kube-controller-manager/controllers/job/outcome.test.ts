@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { EMPTY_JOB_BACKOFF_RECORD } from '#control-plane/kube-controller-manager/controllers/job/backoff'
-import { computeJobState } from '#control-plane/kube-controller-manager/controllers/job/observed-state'
+import { EMPTY_JOB_BACKOFF_RECORD } from '#machines/control-plane/kube-controller-manager/controllers/job/backoff'
+import { computeJobState } from '#machines/control-plane/kube-controller-manager/controllers/job/observed-state'
 import {
   determineJobOutcome,
   getTimeToActiveDeadlineMs,
-} from '#control-plane/kube-controller-manager/controllers/job/outcome'
+} from '#machines/control-plane/kube-controller-manager/controllers/job/outcome'
 import type { batch, Job, Pod } from '#protocol/objects'
 import { makeIndexedJob, makeJob, makeJobPod, NOW_MS, NOW_TIMESTAMP } from './fixtures.ts'
 

@@ -4,9 +4,9 @@ import {
   getPodFinishedTime,
   type JobBackoffRecord,
   updateJobBackoffRecord,
-} from '#control-plane/kube-controller-manager/controllers/job/backoff'
-import { computeJobState } from '#control-plane/kube-controller-manager/controllers/job/observed-state'
-import { type JobPodPlan, planJobPods } from '#control-plane/kube-controller-manager/controllers/job/plan'
+} from '#machines/control-plane/kube-controller-manager/controllers/job/backoff'
+import { computeJobState } from '#machines/control-plane/kube-controller-manager/controllers/job/observed-state'
+import { type JobPodPlan, planJobPods } from '#machines/control-plane/kube-controller-manager/controllers/job/plan'
 import type { Job, Pod } from '#protocol/objects'
 import { makeIndexedJob, makeJob, makeJobPod, NOW_MS } from './fixtures.ts'
 

@@ -1,17 +1,20 @@
 import { describe, expect, test } from 'vitest'
-import { EMPTY_JOB_BACKOFF_RECORD } from '#control-plane/kube-controller-manager/controllers/job/backoff'
-import { buildJobFinishedEvents } from '#control-plane/kube-controller-manager/controllers/job/evaluate'
-import { computeJobState } from '#control-plane/kube-controller-manager/controllers/job/observed-state'
-import { COMPLETIONS_REACHED, type JobOutcome } from '#control-plane/kube-controller-manager/controllers/job/outcome'
+import { EMPTY_JOB_BACKOFF_RECORD } from '#machines/control-plane/kube-controller-manager/controllers/job/backoff'
+import { buildJobFinishedEvents } from '#machines/control-plane/kube-controller-manager/controllers/job/evaluate'
+import { computeJobState } from '#machines/control-plane/kube-controller-manager/controllers/job/observed-state'
+import {
+  COMPLETIONS_REACHED,
+  type JobOutcome,
+} from '#machines/control-plane/kube-controller-manager/controllers/job/outcome'
 import {
   buildFinalJobStatus,
   detectJobSuspendTransition,
-} from '#control-plane/kube-controller-manager/controllers/job/status'
+} from '#machines/control-plane/kube-controller-manager/controllers/job/status'
 import {
   countPodsWithoutFinalizer,
   MAX_UNCOUNTED_PODS,
   trackFinishedPods,
-} from '#control-plane/kube-controller-manager/controllers/job/tracking'
+} from '#machines/control-plane/kube-controller-manager/controllers/job/tracking'
 import type { batch, Job, Pod } from '#protocol/objects'
 import { makeIndexedJob, makeJob, makeJobPod, NOW_MS } from './fixtures.ts'
 

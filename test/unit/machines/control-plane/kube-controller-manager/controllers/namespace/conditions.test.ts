@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { computeNamespaceConditions } from '#control-plane/kube-controller-manager/controllers/namespace/conditions'
+import { computeNamespaceConditions } from '#machines/control-plane/kube-controller-manager/controllers/namespace/conditions'
 import { NOW_MS } from '#test/support/fixtures/controllers'
 
 const EMPTY_OUTCOME = { remaining: {}, finalizers: {}, failures: [] }

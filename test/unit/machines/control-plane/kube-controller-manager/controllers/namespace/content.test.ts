@@ -7,7 +7,7 @@ import {
   listNamespacedKinds,
   recordRemainingNamespaceContent,
   withNamespaceDeletionFailure,
-} from '#control-plane/kube-controller-manager/controllers/namespace/content'
+} from '#machines/control-plane/kube-controller-manager/controllers/namespace/content'
 import type { Namespace } from '#protocol/objects'
 import { makeObject, makeRunningPod, NOW_MS, WIDGETS } from '#test/support/fixtures/controllers'
 

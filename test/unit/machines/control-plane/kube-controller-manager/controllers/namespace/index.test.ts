@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   createNamespaceRegistration,
   namespaceController,
-} from '#control-plane/kube-controller-manager/controllers/namespace/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/namespace/index'
 import { makeCaches, makeObject, WIDGETS } from '#test/support/fixtures/controllers'
 
 test('enqueues a namespace 5 s after it starts terminating, and again when it is removed', () => {

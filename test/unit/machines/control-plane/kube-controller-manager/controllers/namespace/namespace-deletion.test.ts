@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
-import { createNamespaceDeletionMachine } from '#control-plane/kube-controller-manager/controllers/namespace/namespace-deletion'
+import { createNamespaceDeletionMachine } from '#machines/control-plane/kube-controller-manager/controllers/namespace/namespace-deletion'
 import type { ApiObject } from '#protocol/objects'
 import {
   makeCaches,

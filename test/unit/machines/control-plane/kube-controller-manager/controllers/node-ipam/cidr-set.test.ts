@@ -4,7 +4,7 @@ import {
   createCidrSet,
   occupyCidr,
   releaseCidr,
-} from '#control-plane/kube-controller-manager/controllers/node-ipam/cidr-set'
+} from '#machines/control-plane/kube-controller-manager/controllers/node-ipam/cidr-set'
 
 test('allocates CIDRs in order, skips used ones and reuses a released one last', () => {
   const set = occupyCidr(createCidrSet('10.244.0.0/22', 24), '10.244.1.0/24')

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { createNodeIpamRegistration } from '#control-plane/kube-controller-manager/controllers/node-ipam/index'
+import { createNodeIpamRegistration } from '#machines/control-plane/kube-controller-manager/controllers/node-ipam/index'
 import { cacheChangedEvent, cacheFilledEvent, controllerInput, makeNode } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nodeRangeMachine } from '#control-plane/kube-controller-manager/controllers/node-ipam/node-range'
+import { nodeRangeMachine } from '#machines/control-plane/kube-controller-manager/controllers/node-ipam/node-range'
 import { controllerInput } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'

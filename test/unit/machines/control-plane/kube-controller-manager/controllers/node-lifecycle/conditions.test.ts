@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   getNodeReadyStatus,
   markNodeConditionsUnknown,
-} from '#control-plane/kube-controller-manager/controllers/node-lifecycle/conditions'
+} from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/conditions'
 import { CREATION_TIMESTAMP, makeNode, makeNodeWithoutConditions, NOW_MS } from '#test/support/fixtures/controllers'
 
 test('sets all kubelet-reported conditions to Unknown', () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   isHeartbeatOverdue,
   observeNodeHeartbeat,
-} from '#control-plane/kube-controller-manager/controllers/node-lifecycle/heartbeats'
+} from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/heartbeats'
 import type { Lease } from '#protocol/objects'
 import { makeNode, makeNodeWithoutConditions, makeObject, NOW_MS } from '#test/support/fixtures/controllers'
 

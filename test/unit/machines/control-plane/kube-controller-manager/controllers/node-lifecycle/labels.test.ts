@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getBetaLabelUpdates } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/labels'
+import { getBetaLabelUpdates } from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/labels'
 import { makeNode } from '#test/support/fixtures/controllers'
 
 const labelled = (labels: Record<string, string>) => makeNode('a', 'True', { metadata: { labels } })

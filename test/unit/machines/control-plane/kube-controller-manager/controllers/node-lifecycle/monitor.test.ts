@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import type { Effect } from '#actor-model/contract'
 import {
   handleNewlyScheduledPods,
   handleNodeChanges,
   handleZoneTaintRateLimitElapsed,
   monitorNodeHealth,
   type NodeMonitorState,
-} from '#control-plane/kube-controller-manager/controllers/node-lifecycle/monitor'
+} from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/monitor'
 import type { InformerCache } from '#protocol/cache'
 import type { Lease, Node } from '#protocol/objects'
-import type { Effect } from '#runtime/actor/contract'
-import { SortedMap } from '#runtime/base/sorted-map'
 import {
   controllerInput,
   makeCaches,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { nodeHealthMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-health'
+import { nodeHealthMachine } from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/node-health'
 import type { Node, Pod } from '#protocol/objects'
 import {
   controllerInput,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { nodeLifecycleDescriptor } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/index'
-import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
+import { nodeLifecycleDescriptor } from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/index'
+import { nodeLifecycleControllerMachine } from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
 import {
   cacheChangedEvent,
   cacheFilledEvent,

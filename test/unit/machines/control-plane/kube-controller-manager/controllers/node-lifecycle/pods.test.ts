@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   filterReadyPods,
   markPodNotReady,
-} from '#control-plane/kube-controller-manager/controllers/node-lifecycle/pods'
+} from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/pods'
 import { makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 
 test('changes only the Ready condition of ready pods', () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   computeNextTaints,
   hasNoExecuteTaint,
-} from '#control-plane/kube-controller-manager/controllers/node-lifecycle/taints'
+} from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/taints'
 import { makeNode, makeNodeWithoutConditions, NOW_MS } from '#test/support/fixtures/controllers'
 
 const customTaint = { key: 'dedicated', effect: 'NoSchedule' }

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   computeZoneState,
   createZoneEvictionState,
@@ -11,8 +12,7 @@ import {
   removeFromTaintQueue,
   shuffleNewlyQueuedNodes,
   type ZoneEvictionState,
-} from '#control-plane/kube-controller-manager/controllers/node-lifecycle/zones'
-import { SortedMap } from '#runtime/base/sorted-map'
+} from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/zones'
 import { makeNode, NOW_MS } from '#test/support/fixtures/controllers'
 
 test('the zone key combines the region and zone labels', () => {

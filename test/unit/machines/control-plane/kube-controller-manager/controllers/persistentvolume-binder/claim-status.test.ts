@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { withClaimStatus } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/claim-status'
+import { withClaimStatus } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/claim-status'
 import { accessModes, makeClaim, makeVolume } from '../volume-fixtures.ts'
 
 const capacity = { storage: '1Gi' }

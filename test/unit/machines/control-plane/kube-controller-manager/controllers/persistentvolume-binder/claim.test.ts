@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { persistentVolumeClaimMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/claim'
+import { persistentVolumeClaimMachine } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/claim'
 import type { ApiObject, PersistentVolumeClaim as Claim } from '#protocol/objects'
 import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findUnscheduledPodsForClaim } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/consumers'
+import { findUnscheduledPodsForClaim } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/consumers'
 import { makeRunningPod } from '#test/support/fixtures/controllers'
 import { makeClaim, makePodWithClaim, makeStorageCaches } from '../volume-fixtures.ts'
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import {
   bindClaimToVolume,
   evaluateClaimBinding,
-} from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/evaluate-claim'
+} from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/evaluate-claim'
 import type { ApiObject, PersistentVolumeClaim } from '#protocol/objects'
 import {
   BIND_COMPLETED_METADATA,

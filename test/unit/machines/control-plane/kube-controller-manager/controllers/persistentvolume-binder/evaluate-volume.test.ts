@@ -3,7 +3,7 @@ import {
   evaluateVolumeBinding,
   needsLivePvcCheck,
   unbindVolume,
-} from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/evaluate-volume'
+} from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/evaluate-volume'
 import { claimRefTo, makeClaim, makeVolume } from '../volume-fixtures.ts'
 
 const [a, other] = [makeClaim('a'), makeClaim('a', {}, { uid: 'another' })]

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   claimBinderController,
   persistentVolumeController,
-} from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/index'
 import type { PersistentVolume as Volume } from '#protocol/objects'
 import { claimRefTo, makeClaim, makeStorageCaches, makeVolume } from '../volume-fixtures.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findBestVolumeForClaim } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/matching'
+import { findBestVolumeForClaim } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/matching'
 import type { PersistentVolume } from '#protocol/objects'
 import { claimRefTo, makeClaim, makeStorageCaches, makeVolume } from '../volume-fixtures.ts'
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   findClaimProvisioner,
   setClaimProvisioner,
-} from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/provisioning'
+} from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/provisioning'
 import { makeClaim, makeStorageCaches, makeStorageClass } from '../volume-fixtures.ts'
 
 const a = makeClaim('a', { storageClassName: 's' })

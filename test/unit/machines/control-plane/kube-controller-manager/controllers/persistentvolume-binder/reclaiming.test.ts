@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getVolumeReclaimAction } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/reclaiming'
+import { getVolumeReclaimAction } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/reclaiming'
 import { makeVolume } from '../volume-fixtures.ts'
 
 const [deleted, recycled] = [{ persistentVolumeReclaimPolicy: 'Delete' }, { persistentVolumeReclaimPolicy: 'Recycle' }]

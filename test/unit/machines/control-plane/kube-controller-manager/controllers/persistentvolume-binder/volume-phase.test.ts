@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { withVolumePhase } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume-phase'
+import { withVolumePhase } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume-phase'
 import { makeVolume } from '../volume-fixtures.ts'
 
 test('a phase change clears the status message', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { persistentVolumeMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume'
+import { persistentVolumeMachine } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume'
 import type { ApiObject } from '#protocol/objects'
 import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   protectedVolumeMachine,
   volumeProtectionController,
-} from '#control-plane/kube-controller-manager/controllers/persistentvolume-protection/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-protection/index'
 import type { PersistentVolume } from '#protocol/objects'
 import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { claimProtectionController } from '#control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/index'
+import { claimProtectionController } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/index'
 import type { Pod } from '#protocol/objects'
 import { makeClaim, makePodWithClaim, makeStorageCaches } from '../volume-fixtures.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { protectedClaimMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim'
+import { protectedClaimMachine } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim'
 import type { ApiObject, PersistentVolumeClaim } from '#protocol/objects'
 import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isClaimUsedByPod } from '#control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/usage'
+import { isClaimUsedByPod } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/usage'
 import { makeRunningPod } from '#test/support/fixtures/controllers'
 import { makeClaim, makePodWithClaim } from '../volume-fixtures.ts'
 

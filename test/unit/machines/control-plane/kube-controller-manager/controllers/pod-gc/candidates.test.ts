@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   findExcessTerminatedPods,
   findPodsOnDeletedNodes,
@@ -6,9 +7,8 @@ import {
   findUncachedNodeNames,
   findUnscheduledTerminatingPods,
   mustMarkPodFailed,
-} from '#control-plane/kube-controller-manager/controllers/pod-gc/candidates'
+} from '#machines/control-plane/kube-controller-manager/controllers/pod-gc/candidates'
 import { type Node, objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makeNode, makeRunningPod } from '#test/support/fixtures/controllers'
 
 const pods = (...items: readonly Pod[]) => SortedMap.of(items.map((item) => [objectKey(item), item] as const))

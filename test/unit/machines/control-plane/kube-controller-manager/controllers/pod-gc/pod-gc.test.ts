@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { podGcRegistration } from '#control-plane/kube-controller-manager/controllers/pod-gc/index'
-import { podGarbageCollectorControllerMachine } from '#control-plane/kube-controller-manager/controllers/pod-gc/pod-gc'
+import { podGcRegistration } from '#machines/control-plane/kube-controller-manager/controllers/pod-gc/index'
+import { podGarbageCollectorControllerMachine } from '#machines/control-plane/kube-controller-manager/controllers/pod-gc/pod-gc'
 import { cacheFilledEvent, controllerInput, makeNode, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { replicaSetController } from '#control-plane/kube-controller-manager/controllers/replicaset/controller'
+import { replicaSetController } from '#machines/control-plane/kube-controller-manager/controllers/replicaset/controller'
 import type { Pod } from '#protocol/objects'
 import { makeCaches, makeReplicaPod, makeReplicaSet } from './fixtures.ts'
 

@@ -1,9 +1,9 @@
 /** ReplicaSets, their pods and the caches that hold them, for tests. */
 
+import { SortedMap } from '#actor-model/base/sorted-map'
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Pod, ReplicaSet } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makePod } from '#test/support/make-pod'
 
 const POD_LABELS = { app: 'web' }

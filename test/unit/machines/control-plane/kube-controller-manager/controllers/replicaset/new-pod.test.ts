@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import {
   replicaSetKind,
   replicationControllerKind,
-} from '#control-plane/kube-controller-manager/controllers/replicaset/kind'
-import { buildReplicaSetPod } from '#control-plane/kube-controller-manager/controllers/replicaset/new-pod'
+} from '#machines/control-plane/kube-controller-manager/controllers/replicaset/kind'
+import { buildReplicaSetPod } from '#machines/control-plane/kube-controller-manager/controllers/replicaset/new-pod'
 import { makeReplicaSet } from './fixtures.ts'
 
 test('a new pod follows the template and has an owner reference and a generateName', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { replicaSetKind } from '#control-plane/kube-controller-manager/controllers/replicaset/kind'
+import { replicaSetKind } from '#machines/control-plane/kube-controller-manager/controllers/replicaset/kind'
 import {
   applyReplicaSetPodOwnershipChange,
   BURST_REPLICAS,
@@ -8,7 +8,7 @@ import {
   getIndirectlyRelatedPods,
   getOwnedPods,
   planReplicaSetPodOwnershipChanges,
-} from '#control-plane/kube-controller-manager/controllers/replicaset/observed-state'
+} from '#machines/control-plane/kube-controller-manager/controllers/replicaset/observed-state'
 import { makeCaches, makeReplicaPod, makeReplicaSet } from './fixtures.ts'
 
 const getNames = (pods: readonly { readonly metadata: { readonly name?: string } }[]) =>

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { getPodsToDelete } from '#control-plane/kube-controller-manager/controllers/replicaset/pods-to-delete'
+import { getPodsToDelete } from '#machines/control-plane/kube-controller-manager/controllers/replicaset/pods-to-delete'
 import { makeReplicaPod, type PodOptions } from './fixtures.ts'
 
 const HOUR = 3_600_000

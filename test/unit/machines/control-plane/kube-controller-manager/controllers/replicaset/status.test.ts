@@ -3,7 +3,7 @@ import {
   calculateReplicaSetStatus,
   getAvailabilityCheckDelayMs,
   isReplicaSetStatusUpToDate,
-} from '#control-plane/kube-controller-manager/controllers/replicaset/status'
+} from '#machines/control-plane/kube-controller-manager/controllers/replicaset/status'
 import { makeReplicaSet } from './fixtures.ts'
 
 const counts = { active: 2, ready: 1, available: 1, fullyLabeled: 2, terminating: 0 }

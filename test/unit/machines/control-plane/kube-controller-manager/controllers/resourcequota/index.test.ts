@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { resourceQuotaController } from '#control-plane/kube-controller-manager/controllers/resourcequota/index'
+import { resourceQuotaController } from '#machines/control-plane/kube-controller-manager/controllers/resourcequota/index'
 import type { ApiObject } from '#protocol/objects'
 import {
   CREATION_TIMESTAMP,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   listQuotaInformerConfigs,
   listQuotaTrackedResources,
-} from '#control-plane/kube-controller-manager/controllers/resourcequota/kinds'
+} from '#machines/control-plane/kube-controller-manager/controllers/resourcequota/kinds'
 
 test('tracks namespaced resources except Events', () => {
   expect(listQuotaTrackedResources('1.32')).toEqual(

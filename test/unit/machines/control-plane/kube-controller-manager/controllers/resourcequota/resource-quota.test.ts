@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { resourceQuotaMachine } from '#control-plane/kube-controller-manager/controllers/resourcequota/resource-quota'
+import { resourceQuotaMachine } from '#machines/control-plane/kube-controller-manager/controllers/resourcequota/resource-quota'
 import {
   makeCaches,
   makeObject,

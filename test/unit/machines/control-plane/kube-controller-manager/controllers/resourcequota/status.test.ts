@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
+import { SortedMap } from '#actor-model/base/sorted-map'
 import type { ResourceQuota } from '#api/quota/usage'
 import {
   getResourcesLimitedByQuota,
   recomputeQuotaStatus,
-} from '#control-plane/kube-controller-manager/controllers/resourcequota/status'
+} from '#machines/control-plane/kube-controller-manager/controllers/resourcequota/status'
 import { objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { makeObject, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 import { features } from '#test/support/profile'
 

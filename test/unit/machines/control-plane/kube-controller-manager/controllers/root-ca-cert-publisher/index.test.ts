@@ -3,7 +3,7 @@ import {
   createRootCaPublisherMachine,
   rootCaPublisherController,
   rootCaPublisherRegistration,
-} from '#control-plane/kube-controller-manager/controllers/root-ca-cert-publisher/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/root-ca-cert-publisher/index'
 import type { ApiObject } from '#protocol/objects'
 import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'

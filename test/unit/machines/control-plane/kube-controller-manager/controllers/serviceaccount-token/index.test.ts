@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { serviceAccountTokenController } from '#control-plane/kube-controller-manager/controllers/serviceaccount-token/index'
+import { serviceAccountTokenController } from '#machines/control-plane/kube-controller-manager/controllers/serviceaccount-token/index'
 import type { ApiObject } from '#protocol/objects'
 import { makeCaches, makeObject } from '#test/support/fixtures/controllers'
 

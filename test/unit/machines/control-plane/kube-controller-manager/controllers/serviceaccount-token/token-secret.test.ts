@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { populateTokenSecret } from '#control-plane/kube-controller-manager/controllers/serviceaccount-token/token'
-import { tokenSecretMachine } from '#control-plane/kube-controller-manager/controllers/serviceaccount-token/token-secret'
+import { populateTokenSecret } from '#machines/control-plane/kube-controller-manager/controllers/serviceaccount-token/token'
+import { tokenSecretMachine } from '#machines/control-plane/kube-controller-manager/controllers/serviceaccount-token/token-secret'
 import type { ApiObject, Secret, ServiceAccount } from '#protocol/objects'
 import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

@@ -4,7 +4,7 @@ import {
   isServiceAccountTokenSecret,
   populateTokenSecret,
   serviceAccountMatchesSecret,
-} from '#control-plane/kube-controller-manager/controllers/serviceaccount-token/token'
+} from '#machines/control-plane/kube-controller-manager/controllers/serviceaccount-token/token'
 import type { Secret, ServiceAccount } from '#protocol/objects'
 import { makeObject } from '#test/support/fixtures/controllers'
 

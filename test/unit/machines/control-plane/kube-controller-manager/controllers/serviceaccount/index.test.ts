@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   defaultServiceAccountMachine,
   serviceAccountController,
-} from '#control-plane/kube-controller-manager/controllers/serviceaccount/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/serviceaccount/index'
 import type { ApiObject } from '#protocol/objects'
 import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'

@@ -4,12 +4,12 @@ import {
   handlePodOrPvcOperationResponse,
   isStatefulPodBatchDone,
   startNextStatefulPodBatch,
-} from '#control-plane/kube-controller-manager/controllers/statefulset/batch'
-import type { PodOrPvcOperation } from '#control-plane/kube-controller-manager/controllers/statefulset/operation'
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/batch'
+import type { PodOrPvcOperation } from '#machines/control-plane/kube-controller-manager/controllers/statefulset/operation'
 import {
   EMPTY_SYNC_STATE,
   type StatefulSetSyncContext,
-} from '#control-plane/kube-controller-manager/controllers/statefulset/sync'
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/sync'
 import { objectInput } from '#test/support/fixtures/controllers'
 import { errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeStatefulSet } from './fixtures.ts'

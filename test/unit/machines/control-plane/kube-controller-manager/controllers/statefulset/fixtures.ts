@@ -1,8 +1,8 @@
 /** A StatefulSet, its revisions, pods and claims, for tests. */
 
 import type { ControllerRevision } from '#client/controller/history'
-import { chooseUpdateRevision } from '#control-plane/kube-controller-manager/controllers/statefulset/revisions'
-import type { StatefulSetObservedState } from '#control-plane/kube-controller-manager/controllers/statefulset/tasks'
+import { chooseUpdateRevision } from '#machines/control-plane/kube-controller-manager/controllers/statefulset/revisions'
+import type { StatefulSetObservedState } from '#machines/control-plane/kube-controller-manager/controllers/statefulset/tasks'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Pod, StatefulSet } from '#protocol/objects'
 import { makeCaches, makeObject, makeStoredMetadata } from '#test/support/fixtures/controllers'

@@ -4,7 +4,7 @@ import {
   hasPodIdentityLabel,
   isOrdinalInRange,
   isStatefulSetMember,
-} from '#control-plane/kube-controller-manager/controllers/statefulset/identity'
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/identity'
 import type { Pod } from '#protocol/objects'
 import { makeStatefulPod, makeStatefulSet } from './fixtures.ts'
 

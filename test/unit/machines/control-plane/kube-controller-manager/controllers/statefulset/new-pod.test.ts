@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   buildStatefulSetPod,
   selectRevisionForOrdinal,
-} from '#control-plane/kube-controller-manager/controllers/statefulset/new-pod'
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/new-pod'
 import {
   FIRST_REVISION,
   makePodTemplate,

@@ -4,7 +4,7 @@ import {
   getCachedStatefulSet,
   getStatefulSetPods,
   planAdoptionsAndReleases,
-} from '#control-plane/kube-controller-manager/controllers/statefulset/observed-state'
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/observed-state'
 import type { Pod } from '#protocol/objects'
 import { FIRST_REVISION, makeStatefulPod, makeStatefulSet, makeStatefulSetCaches } from './fixtures.ts'
 

@@ -3,7 +3,7 @@ import {
   buildPodOrPvcOperationFailureEvents,
   buildPodOrPvcOperationSuccessEvents,
   type PodOrPvcOperation,
-} from '#control-plane/kube-controller-manager/controllers/statefulset/operation'
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/operation'
 import { makeStatefulSet } from './fixtures.ts'
 
 const request = {} as PodOrPvcOperation['request']

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
-import { planStatefulSetSync } from '#control-plane/kube-controller-manager/controllers/statefulset/plan'
+import { planStatefulSetSync } from '#machines/control-plane/kube-controller-manager/controllers/statefulset/plan'
 import type { ApiObject, Pod, StatefulSet } from '#protocol/objects'
 import {
   makeObservedState,

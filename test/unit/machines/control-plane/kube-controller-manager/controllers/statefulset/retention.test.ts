@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   computePvcOwnerReferences,
   hasUnexpectedController,
-} from '#control-plane/kube-controller-manager/controllers/statefulset/retention'
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/retention'
 import type { OwnerReference } from '#protocol/objects'
 import { makePvc, makeStatefulPod, makeStatefulSet } from './fixtures.ts'
 

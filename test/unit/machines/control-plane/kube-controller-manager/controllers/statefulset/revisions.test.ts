@@ -4,7 +4,7 @@ import {
   findCurrentRevision,
   findRevisionsToDelete,
   renameCollidingRevision,
-} from '#control-plane/kube-controller-manager/controllers/statefulset/revisions'
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/revisions'
 import { FIRST_REVISION, makePodTemplate, makeStatefulPod, makeStatefulSet, SECOND_REVISION } from './fixtures.ts'
 
 const updatedSet = makeStatefulSet({ template: makePodTemplate('img:2') })

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
-import { statefulSetMachine } from '#control-plane/kube-controller-manager/controllers/statefulset/stateful-set'
+import { statefulSetMachine } from '#machines/control-plane/kube-controller-manager/controllers/statefulset/stateful-set'
 import type { InformerCaches } from '#protocol/cache'
 import type { StatefulSet } from '#protocol/objects'
 import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'

@@ -4,7 +4,7 @@ import {
   calculateStatefulSetStatus,
   getAvailabilityCheckDelayMs,
   isStatefulSetStatusUpToDate,
-} from '#control-plane/kube-controller-manager/controllers/statefulset/status'
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/status'
 import type { StatefulSet } from '#protocol/objects'
 import { FIRST_REVISION, makePods, makeStatefulPod, makeStatefulSet, SECOND_REVISION } from './fixtures.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { podEvictionMachine } from '#control-plane/kube-controller-manager/controllers/taint-eviction/pod-eviction'
+import { podEvictionMachine } from '#machines/control-plane/kube-controller-manager/controllers/taint-eviction/pod-eviction'
 import { controllerInput, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { taintEvictionControllerMachine } from '#control-plane/kube-controller-manager/controllers/taint-eviction/taint-eviction'
+import { taintEvictionControllerMachine } from '#machines/control-plane/kube-controller-manager/controllers/taint-eviction/taint-eviction'
 import type { Pod } from '#protocol/objects'
 import {
   cacheChangedEvent,

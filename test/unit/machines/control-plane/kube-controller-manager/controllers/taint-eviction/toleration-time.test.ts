@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getMinTolerationTimeMs } from '#control-plane/kube-controller-manager/controllers/taint-eviction/toleration-time'
+import { getMinTolerationTimeMs } from '#machines/control-plane/kube-controller-manager/controllers/taint-eviction/toleration-time'
 
 const a = { key: 'a', effect: 'NoExecute', value: 'x' }
 const b = { key: 'b', effect: 'NoExecute' }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   finishedJobMachine,
   ttlAfterFinishedController,
-} from '#control-plane/kube-controller-manager/controllers/ttl-after-finished/index'
+} from '#machines/control-plane/kube-controller-manager/controllers/ttl-after-finished/index'
 import type { Job } from '#protocol/objects'
 import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   computeDesiredNodeTtl,
   NODE_TTL_ANNOTATION,
-} from '#control-plane/kube-controller-manager/controllers/ttl/desired-ttl'
+} from '#machines/control-plane/kube-controller-manager/controllers/ttl/desired-ttl'
 import { makeNode } from '#test/support/fixtures/controllers'
 
 const nodeWithTtl = (ttl: string) =>

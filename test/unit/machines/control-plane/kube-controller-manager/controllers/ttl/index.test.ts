@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { NODE_TTL_ANNOTATION } from '#control-plane/kube-controller-manager/controllers/ttl/desired-ttl'
-import { nodeTtlMachine, ttlController } from '#control-plane/kube-controller-manager/controllers/ttl/index'
+import { NODE_TTL_ANNOTATION } from '#machines/control-plane/kube-controller-manager/controllers/ttl/desired-ttl'
+import { nodeTtlMachine, ttlController } from '#machines/control-plane/kube-controller-manager/controllers/ttl/index'
 import { makeCaches, makeNode, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
 

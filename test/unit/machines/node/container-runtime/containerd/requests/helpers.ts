@@ -1,9 +1,10 @@
 /** Fixtures and helpers for containerd tests. */
-import { containerdMachine } from '#node/container-runtime/containerd/containerd'
+
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { containerdMachine } from '#machines/node/container-runtime/containerd/containerd'
 import type { ContainerdInput } from '#protocol/container-runtimes'
 import type { ContainerConfig, PodSandboxConfig } from '#protocol/cri'
 import type { ContainerExitStatus } from '#protocol/workload'
-import { SortedMap } from '#runtime/base/sorted-map'
 import { startMachine } from '#test/support/machine-harness'
 
 export const START_TIME_MS = 1_000_000

@@ -1,7 +1,7 @@
 /** containerd tests for recovery after a restart. */
 import { describe, expect, test } from 'vitest'
-import { containerdMachine } from '#node/container-runtime/containerd/containerd'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { containerdMachine } from '#machines/node/container-runtime/containerd/containerd'
 import { startMachine } from '#test/support/machine-harness'
 import {
   CONTAINER_EXIT,

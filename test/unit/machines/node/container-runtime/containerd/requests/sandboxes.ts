@@ -1,6 +1,6 @@
 /** containerd tests for running, stopping, removing and listing sandboxes. */
 import { describe, expect, test } from 'vitest'
-import { containerdMachine } from '#node/container-runtime/containerd/containerd'
+import { containerdMachine } from '#machines/node/container-runtime/containerd/containerd'
 import { startMachine } from '#test/support/machine-harness'
 import {
   createSandboxConfig,

@@ -1,0 +1,102 @@
+/**
+ * The functions that read files, write files or open ports.
+ *
+ * @module kube-orrery/node
+ */
+import * as v from 'valibot'
+import { checkArguments } from '#actor-model/options/arguments'
+import { booleanSchema, closedObject, expecting, listOf, openObject, stringSchema } from '#actor-model/options/schema'
+import { UsageError } from '#actor-model/options/usage-error'
+import { resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
+import { toLoadedObject } from '#manifests/loaded-objects'
+import type { ApiObject } from '#protocol/objects'
+import { Simulation } from '#runtime/actor-system/simulation/simulation'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { clusterSchema } from '#runtime/cluster/create'
+import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
+import type { RecordedTrace } from '#runtime/inspection/trace/trace'
+import { enableHelm } from '../helm/program.ts'
+import type { HelmOptions } from '../helm/render.ts'
+import { enableKubectlFiles } from '../input/kubectl-files.ts'
+import { loadTestManifests } from '../input/test-manifests.ts'
+import { traceCluster, writeTraceReport } from '../inspector/report.ts'
+import { enableSimulationNotice } from '../testing/real-cluster/simulation-notice.ts'
+
+export { InvalidInputError } from '../common/errors.ts'
+export { type LoadProgramOptions, loadProgram } from '../programs/load-program.ts'
+export type { SnapshotInfo, Snapshots } from '../serve/snapshots.ts'
+export {
+  type RunningServer,
+  type ServerSpeed,
+  type ServerTime,
+  type StartServerOptions,
+  startServer,
+} from '../serve/start-server.ts'
+
+enableKubectlFiles()
+enableHelm()
+enableSimulationNotice()
+
+const pathSchema = v.union([v.string(), v.instance(URL)], expecting('a path or a URL'))
+const pathsSchema = v.union([pathSchema, v.array(pathSchema)], expecting('a path, a URL or a list of them'))
+const loadOptionsSchema = v.optional(
+  closedObject({
+    cluster: v.optional(clusterSchema),
+    namespace: v.optional(stringSchema),
+    values: v.optional(listOf(stringSchema, expecting("a list of files, such as ['prod.yaml']"))),
+    set: v.optional(listOf(stringSchema, expecting("a list such as ['replicaCount=3']"))),
+    release: v.optional(stringSchema),
+    apiVersions: v.optional(listOf(stringSchema)),
+    isUpgrade: v.optional(booleanSchema),
+    chartCache: v.optional(stringSchema),
+    enableHelm: v.optional(booleanSchema),
+    allowRemote: v.optional(booleanSchema),
+  }),
+)
+const reportOptionsSchema = v.optional(closedObject({ title: v.optional(stringSchema) }))
+
+/**
+ * Reads YAML and JSON manifests from files, folders (recursively), standard input (`-`), kustomizations and Helm
+ * charts. The objects remember their file and line for later errors. See docs/reference/inputs.md.
+ *
+ * `cluster.apply` takes paths too. Use this function to give a chart its values, or to read or change the objects.
+ *
+ * @param options.cluster The cluster that the manifests are meant for. Its Kubernetes version and `namespace` are used
+ *   in place of the defaults, and its custom resources are accepted. The custom resources of CRDs among the files are
+ *   always accepted.
+ * @throws {InvalidInputError} When a path is missing or a manifest is malformed. The message gives the file, line and
+ *   field.
+ * @example
+ * cluster.apply(await loadManifests('chart/', { set: ['replicas=3'] }))
+ */
+export async function loadManifests(
+  paths: string | URL | readonly (string | URL)[],
+  options: HelmOptions & { readonly cluster?: Cluster } = {},
+): Promise<ApiObject[]> {
+  checkArguments('loadManifests(paths, options)', arguments, [pathsSchema, loadOptionsSchema])
+  const { cluster, ...helmOptions } = options
+  const profile = cluster?.reader.profile ?? getApiProfile(resolveFeatures())
+  const clusterNamespace = cluster && getDefaultNamespace(cluster.system)
+  const namespace = options.namespace ?? (clusterNamespace === 'default' ? undefined : clusterNamespace)
+  const manifests = loadTestManifests([paths].flat(), profile, { ...helmOptions, namespace })
+  return manifests.map((manifest) => toLoadedObject(manifest, namespace))
+}
+
+/**
+ * Writes the inspector as one self-contained HTML file, showing a cluster's run so far or the result of `recordTrace`.
+ * Secrets are redacted.
+ *
+ * @example
+ * await writeReport(cluster, 'orrery-results/rollout.html')
+ */
+export async function writeReport(
+  source: Cluster | RecordedTrace,
+  file: string,
+  { title }: { readonly title?: string } = {},
+): Promise<void> {
+  checkArguments('writeReport(source, file, options)', arguments, [openObject(), stringSchema, reportOptionsSchema])
+  if (source instanceof Simulation) throw new UsageError('writeReport: pass recordTrace(simulation, () => { … })')
+  const chunk = 'chunk' in source ? source.chunk : traceCluster(source)
+  await writeTraceReport(file, title ?? (chunk.isCluster ? 'Cluster' : 'Simulation'), chunk)
+}

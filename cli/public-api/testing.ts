@@ -1,0 +1,13 @@
+/** `kube-orrery/testing` in Node.js, where a model's failure can be saved as a recording and a report. */
+import { enableHelm } from '../helm/program.ts'
+import { enableKubectlFiles } from '../input/kubectl-files.ts'
+import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
+import { enableSimulationNotice } from '../testing/real-cluster/simulation-notice.ts'
+
+showLookAheadProgress()
+enableKubectlFiles()
+enableHelm()
+enableSimulationNotice()
+
+export * from '#runtime/public-api/testing'
+export { testModelWithReports as testModel } from './vitest/model-test.ts'

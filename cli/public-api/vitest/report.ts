@@ -1,0 +1,122 @@
+/** Turns a verdict into the outcome of a test case. The caller filters the error. It does not import vitest. */
+
+import { existsSync, readFileSync } from 'node:fs'
+import { stripVTControlCharacters } from 'node:util'
+import { explainFailure } from '#runtime/testing/engine/diagnostics/explain'
+import type { FinishedRun } from '#runtime/testing/engine/run'
+import { type Diagnostic, type Verdict } from '#runtime/testing/engine/verdict'
+import { formatAssumptionSummary, TestNoteSelector } from '../../output/assumptions.ts'
+import { filterText } from '../../output/filter.ts'
+import { UnsafeLinkError } from '../../output/links.ts'
+import { getResultPath } from '../../output/results.ts'
+import { printErrorLineSync } from '../../output/terminal.ts'
+import { isScenarioReference, listRecordedPrograms, type RunRecording } from '../../testing/runs/recording-setup.ts'
+import type { ScriptStep } from '../../testing/runs/types.ts'
+import {
+  formatFailure,
+  formatRealCluster,
+  formatReplayCommands,
+  formatWarningsAndUnchecked,
+} from '../../testing/runs/verdict.ts'
+import type { LoadedScenario } from '../../testing/test-files/load.ts'
+import { createReportError } from '../user-frames.ts'
+
+type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & {
+  readonly recording: RunRecording
+  readonly script?: readonly ScriptStep[]
+}
+
+type UnrecordedRun = Pick<FinishedRun, 'error'> & { readonly isSimulation?: boolean }
+
+type TestIdentity = Pick<LoadedScenario, 'name' | 'file' | 'operatorCommand'>
+
+const noteSelector = new TestNoteSelector()
+
+/**
+ * Throws unless the test has passed. A pass prints only its warnings and unmodelled behaviour.
+ *
+ * @param reproduce Returns the run of the first failure, or only its error if it had no simulated cluster.
+ * @throws {Error} With the report. After a failed assertion it is that assertion's error, so vitest shows its diff.
+ */
+export async function assertVerdict<F extends Diagnostic>(
+  test: TestIdentity,
+  verdict: Omit<Verdict, 'failures'> & { readonly failures: readonly F[] },
+  reproduce: (failure: F) => RecordedRun | UnrecordedRun,
+): Promise<void> {
+  const { name } = test
+  const { assumptions, warnings } = noteSelector.select(verdict, test)
+  const notes = [
+    ...formatWarningsAndUnchecked({ ...verdict, warnings }),
+    ...formatAssumptionSummary(assumptions, { hasFailed: verdict.status === 'failed' }),
+  ]
+  const realCluster = formatRealCluster(verdict)
+  if (verdict.ok) {
+    if (notes.length > 0) console.warn(filterText(notes.join('\n')))
+    // A reporter may hide the console output of a test that has passed.
+    if (realCluster.length > 0) printErrorLineSync([`PASS  ${name}`, ...realCluster].join('\n'))
+    return
+  }
+  const [failure] = verdict.failures
+  if (failure === undefined)
+    throw createReportError([`INCONCLUSIVE  ${name}`, ...notes, ...realCluster].join('\n'), undefined)
+  const run = reproduce(failure)
+  const { error } = run
+  const lines =
+    'cluster' in run
+      ? [
+          ...formatFailure(name, explainFailure(run.cluster, failure)),
+          ...realCluster,
+          ...(await saveResults(test, run)),
+        ]
+      : [...formatUnrecordedFailure(name, failure, run), ...realCluster]
+  // A systematic search can find several independent bugs, and several warnings can fail a test.
+  const others = verdict.failures.slice(1).filter(({ harms, id }) => (harms ?? id) !== undefined)
+  const message = [...lines, ...others.flatMap((other) => formatFailure(name, other)), ...notes].join('\n')
+  if (failure.kind === 'assertion' && error instanceof Error) throw withMessage(error, message)
+  throw createReportError(message, error, { isInternal: failure.kind === 'internal' })
+}
+
+/** Among the systems without a cluster, only a simulation has a seed, a virtual time and faults. */
+function formatUnrecordedFailure(name: string, failure: Diagnostic, { isSimulation }: UnrecordedRun): string[] {
+  if (isSimulation) return formatFailure(name, failure)
+  return [`FAIL  ${name}`, ...[failure.message, ...failure.details].map((line) => `  ${line}`)]
+}
+
+/** A call that declares a hook, a fixture or a mock, in vitest or in `node:test`. */
+const HOOK_OR_MOCK_PATTERN = /\b(?:(?:before|after|around)(?:Each|All)?|(?:vi|mock)\.\w+|(?:test|it)\.extend)[(<]/
+
+/**
+ * Whether `orrery inspect` shows all that the HTML report would. The command runs no hook or mock, and may be unable to
+ * load the machines, controllers and programs of a test without its runner.
+ */
+function canInspectLater({ file, operatorCommand }: TestIdentity, { setting, test }: RunRecording): boolean {
+  const hasOwnCode = isScenarioReference(setting) || listRecordedPrograms(setting).length > 0
+  if (test === undefined || hasOwnCode || operatorCommand !== undefined) return false
+  return existsSync(file) && !HOOK_OR_MOCK_PATTERN.test(readFileSync(file, 'utf8'))
+}
+
+/**
+ * Writes the recording, and returns the lines that name it. The HTML report needs another replay of the run, so it is
+ * written only where no command can follow, as in CI.
+ */
+async function saveResults(test: TestIdentity, { cluster, recording, script }: RecordedRun): Promise<string[]> {
+  const [replay, inspect] = formatReplayCommands(recording)
+  if (!process.env['CI'] && canInspectLater(test, recording)) return [replay, inspect]
+  const { name } = test
+  const { traceCluster, writeTraceReport } = await import('../../inspector/report.ts')
+  const report = getResultPath(name, recording, 'html')
+  try {
+    await writeTraceReport(report, name, { ...traceCluster(cluster, recording.failure, recording.model), script })
+  } catch (error) {
+    if (!(error instanceof UnsafeLinkError)) throw error
+    return [replay, `  The report was not saved: ${error.message}`]
+  }
+  return [replay, `  Inspect: ${report}`]
+}
+
+function withMessage(error: Error, message: string): Error {
+  const stack = error.stack?.replace(error.message, () => stripVTControlCharacters(message))
+  // An assignment would throw for a frozen error or a DOMException, and the report would be lost.
+  const target = Reflect.set(error, 'message', message) ? error : new Error(message)
+  return Object.assign(target, { stack })
+}

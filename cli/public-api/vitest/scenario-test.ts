@@ -1,0 +1,55 @@
+import { onTestFailed, test } from 'vitest'
+import { SecretRedactor } from '#runtime/inspection/redaction/redact'
+import { withRedactor } from '../../output/filter.ts'
+import type { LoadedScenario } from '../../testing/test-files/load.ts'
+import {
+  createScenarioTest,
+  type ScenarioTest,
+  type ScenarioTestOptions,
+} from '../../testing/test-files/scenario-test-options.ts'
+import { countEarlierWithSameName, toUniqueName } from '../../testing/test-files/tasks.ts'
+import { runScenarioTest } from '../scenario-test.ts'
+import { keepUserFrames } from '../user-frames.ts'
+import { filterTestErrors } from './filter.ts'
+import { withoutFailureReports } from './matchers.ts'
+
+/**
+ * Declares a vitest case that runs a test function on a new simulated cluster. The arguments are a name, the cluster's
+ * options, the test function, and optionally a {@link ScenarioTestOptions}. The test function gets a `ScenarioContext`.
+ * You can also pass the result of `scenario` in place of the first three arguments.
+ *
+ * If the test fails, the simulator first removes the random faults that the failure does not need. The message then
+ * gives the failed check, the seed, the simulated time, the unready workloads and the faults, and says how to replay
+ * and inspect the run.
+ *
+ * The case also fails if the result is inconclusive, for example because the test checked nothing. A test that passes
+ * prints only its warnings, and the features that were not simulated.
+ *
+ * @example
+ * scenarioTest('web starts', { nodes: 2 }, ({ apply, run, eventually }) => {
+ *   apply(manifests)
+ *   run('2m')
+ *   eventually('web is available', (c) => c.deployment('web').available)
+ * }, { faults: ['crash'] })
+ */
+export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options, timeout) =>
+  test(scenario.name, { timeout }, ({ task }) => {
+    const name = toUniqueName(scenario.name, countEarlierWithSameName(task))
+    return assertScenario({ ...scenario, name, file: task.file.filepath }, options)
+  }),
+)
+
+/** Runs a scenario. @throws {Error} With the failure report, unless it passes. */
+export const assertScenario = (scenario: LoadedScenario, options: ScenarioTestOptions): Promise<void> =>
+  withFilteredErrors(() => runScenarioTest(scenario, options, withoutFailureReports))
+
+/** Keeps Secret values out of the errors of the running test, including those of `expect.soft`, which are not thrown. */
+export async function withFilteredErrors(body: () => Promise<void>): Promise<void> {
+  const redactor = new SecretRedactor()
+  onTestFailed((context) => withRedactor(redactor, () => filterTestErrors(context)))
+  try {
+    await withRedactor(redactor, body)
+  } catch (error) {
+    throw keepUserFrames(error)
+  }
+}

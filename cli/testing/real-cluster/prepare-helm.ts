@@ -1,0 +1,40 @@
+/** Turns the arguments of a Helm command into those of the real Helm, which has only the test's credentials. */
+import { join, resolve } from 'node:path'
+import { requireAllowedCommand } from '../../helm/allowed-flags.ts'
+import { createHelmEnvironment } from '../../helm/process.ts'
+import { listInputFiles, listSchemaFlags } from '../../helm/program.ts'
+import { copySafeChart } from '../../helm/render.ts'
+import type { NamespaceNames, PreparedCommand } from './protocol.ts'
+import { createGuardError, requireOwnNamespace } from './refusals.ts'
+
+const NAMESPACE_FLAG = '--namespace='
+
+/**
+ * @param folder A private folder for this command, which need not exist.
+ * @throws {RealClusterError} When the command names another namespace.
+ * @throws {UsageError} When a simulation would refuse an argument too.
+ */
+export function prepareHelm(
+  args: readonly string[],
+  { namespace, alias }: NamespaceNames,
+  folder: string,
+): PreparedCommand {
+  const command = requireAllowedCommand(args, { mayAct: true })
+  const { verb, operands, flags, chart } = command
+  for (const flag of flags) {
+    if (flag.startsWith(NAMESPACE_FLAG)) requireOwnNamespace(`helm ${verb}`, flag.slice(NAMESPACE_FLAG.length), alias)
+    if (flag.startsWith('--all-namespaces'))
+      throw createGuardError(`helm ${verb} --all-namespaces`, 'a test has only its own namespace')
+  }
+  const otherFlags = flags.filter((flag) => !flag.startsWith(NAMESPACE_FLAG))
+  const argv = [verb, ...operands, ...otherFlags, NAMESPACE_FLAG + namespace]
+  if (chart !== undefined) {
+    const listing = listInputFiles(command)
+    let location = chart
+    if (listing.unsafe.length > 0) location = copySafeChart(chart, listing, join(folder, 'chart'))
+    argv.push(...listSchemaFlags(command, listing), resolve(location))
+  }
+  const isPlan = (verb === 'install' || verb === 'upgrade') && flags.includes('--dry-run=server')
+  const helm = { env: createHelmEnvironment(folder), isPlan }
+  return { verb, argv, helm, isEndless: false, stdin: undefined, files: [] }
+}

@@ -1,0 +1,65 @@
+/** Renames the namespace in YAML or JSON text. */
+import { type Document, isAlias, isMap, isScalar, isSeq } from 'yaml'
+import { tryCall } from '#actor-model/base/try-call'
+import { isRecord } from '#base/collections/records'
+import { parseYamlDocuments } from '#base/encoding/go-yaml'
+import type { NamespaceNames } from './protocol.ts'
+import { requireOwnNamespace } from './refusals.ts'
+import { renameInValue } from './rename.ts'
+
+interface Edit {
+  readonly start: number
+  readonly end: number
+  readonly value: string
+}
+
+/**
+ * Replaces only the strings that change. Printing the documents again could alter what kubectl's YAML 1.1 parser makes
+ * of the rest, such as `0644`, `yes` or a large integer. Malformed text is left for kubectl to report.
+ *
+ * @throws {RealClusterError} When an object is in another namespace.
+ */
+export function renameInYaml(text: string, names: NamespaceNames): string {
+  const edits = parseYamlDocuments(text, { uniqueKeys: false, logLevel: 'silent' }).flatMap((document) => {
+    const value = readDocument(document)
+    checkNamespaces(value, names.alias)
+    return listEdits(document.contents, renameInValue(value, names), names)
+  })
+  let result = text
+  for (const { start, end, value } of edits.reverse()) {
+    // The range of a block scalar includes its last line break.
+    const lineBreak = text[end - 1] === '\n' ? '\n' : ''
+    result = result.slice(0, start) + JSON.stringify(value) + lineBreak + result.slice(end)
+  }
+  return result
+}
+
+/** Returns undefined for a malformed document. */
+export function readDocument(document: Document): unknown {
+  if (document.errors.length > 0) return undefined
+  // This throws if an alias is unknown or circular.
+  return tryCall(() => JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 }))))
+}
+
+/** The server would refuse such an object too, but only after kubectl has applied the others. */
+function checkNamespaces(value: unknown, alias: string): void {
+  if (!isRecord(value)) return
+  const { kind, metadata, items } = value
+  if (isRecord(metadata) && typeof metadata['namespace'] === 'string') {
+    // A patch has neither a kind nor a name.
+    const subject = kind && metadata['name'] ? `${kind} "${metadata['name']}"` : 'An object'
+    requireOwnNamespace(subject, metadata['namespace'], alias)
+  }
+  if (Array.isArray(items)) for (const item of items) checkNamespaces(item, alias)
+}
+
+function listEdits(node: unknown, value: unknown, names: NamespaceNames): Edit[] {
+  if (isSeq(node) && Array.isArray(value)) return node.items.flatMap((item, i) => listEdits(item, value[i], names))
+  if (isMap(node) && isRecord(value))
+    return node.items.flatMap((pair) => listEdits(pair.value, value[String(pair.key)], names))
+  if (typeof value !== 'string' || !(isAlias(node) || isScalar(node)) || !node.range) return []
+  if (isScalar(node) && (typeof node.value !== 'string' || node.value === value)) return []
+  // An alias and its anchor may be renamed differently, so an alias that is concerned is written out.
+  if (isAlias(node) && !value.includes(names.alias) && !value.includes(names.namespace)) return []
+  return [{ start: node.range[0], end: node.range[1], value }]
+}

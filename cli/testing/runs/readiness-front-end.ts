@@ -1,0 +1,26 @@
+/** What `orrery run` asks of the test engine when it is given manifests and no test. */
+import { isOutcomeOfBuiltInScript } from '#runtime/testing/engine/errors'
+import { type FrontEnd, USER_TEST } from '#runtime/testing/engine/front-end'
+import {
+  monitorDeclarations,
+  monitorQueriedNames,
+  monitorTrafficSenders,
+  monitorUserCode,
+} from '#runtime/testing/engine/monitors/monitors'
+import { monitorReferences } from '#runtime/testing/engine/warnings/broken-references'
+import { monitorWrittenObjects } from '#runtime/testing/engine/warnings/written-objects'
+
+export const READINESS_TEST: FrontEnd = {
+  ...USER_TEST,
+  // The user has written no script, so the advice on how to write one is left out.
+  monitors: [
+    monitorUserCode,
+    monitorQueriedNames,
+    monitorDeclarations,
+    monitorTrafficSenders,
+    monitorReferences,
+    monitorWrittenObjects,
+  ],
+  isTestOutcome: isOutcomeOfBuiltInScript,
+  suggestCauses: () => [],
+}

@@ -1,0 +1,138 @@
+/** Finds the machine named on the command line. */
+import { existsSync } from 'node:fs'
+import { type AnyStateMachine, createMachine } from 'xstate'
+import { getErrorMessage } from '#actor-model/base/error-message'
+import { tryCall } from '#actor-model/base/try-call'
+import type { ApiProfile } from '#api/schema/schema'
+import { isMachine } from '#runtime/actor-system/engines/xstate/actor-kind'
+import { findBuiltInMachine } from '#runtime/cluster/statecharts/machine-name'
+import { getRole, isBuiltInComponent } from '#runtime/cluster-state/names/component-name'
+import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
+import { InvalidInputError } from '../../common/errors.ts'
+import { getConfiguredProfile } from '../../input/config.ts'
+import { describeUserError, isModulePath, listExports } from '../../input/import-module.ts'
+import { readTextFile } from '../../input/manifests.ts'
+import { printErrorLine } from '../../output/terminal.ts'
+import { type ApplicationFile, loadApplicationFile } from './application-file.ts'
+import { isModel } from './model-scenarios.ts'
+import { loadTestFile } from './test-file.ts'
+
+interface LoadOptions {
+  /** Whether a kind means its lifecycle rather than its controller. */
+  readonly prefersLifecycle?: boolean
+  /** The kinds that the name can refer to. Default: those of the default Kubernetes version. */
+  readonly profile?: ApiProfile
+  /** Whether the command needs nothing of a file but the machine, so that its other problems are only warnings. */
+  readonly isLenient?: boolean
+}
+
+/**
+ * Returns `kubelet` for `kubelet/node-1`, because all instances of a component run the same machines. Any other
+ * argument stays as it is, including the path of a file or folder that exists.
+ */
+export function omitHost(argument: string): string {
+  const namesInstance = /^[\w-]+\/[\w-]+$/.test(argument) && isBuiltInComponent(argument) && !existsSync(argument)
+  return namesInstance ? getRole(argument) : argument
+}
+
+/** @param name A built-in machine as `findBuiltInMachine` takes it, `FILE[#NAME]`, or a JSON file with a configuration. */
+export async function loadMachine(
+  name: string,
+  { prefersLifecycle = false, profile, isLenient = false }: LoadOptions = {},
+): Promise<AnyStateMachine> {
+  const [file = '', choice] = name.split('#')
+  if (isModulePath(file)) return importMachine(file, choice, isLenient)
+  if (name.endsWith('.json')) return readMachineConfig(name)
+  const { machine, related } = findBuiltInMachine(omitHost(name), prefersLifecycle, profile ?? getConfiguredProfile())
+  if (machine.id !== name)
+    printErrorLine(`Using the machine ${machine.id}.${related.length === 0 ? '' : ` Related: ${related.join(', ')}.`}`)
+  return machine
+}
+
+function readMachineConfig(file: string): AnyStateMachine {
+  const text = readTextFile(file)
+  try {
+    const config = JSON.parse(text)
+    if (config?.states === undefined) throw new Error('it has no states')
+    return createMachine(config)
+  } catch (error) {
+    throw new InvalidInputError(`${file}: not the configuration of an XState 5 machine: ${getErrorMessage(error)}`)
+  }
+}
+
+/** @param choice The name of an export, or the id of a machine. */
+async function importMachine(file: string, choice: string | undefined, isLenient: boolean): Promise<AnyStateMachine> {
+  const loaded: ApplicationFile = await (isLenient ? loadApplicationFile(file) : loadTestFile(file))
+  const machine = chooseMachine(file, loaded, choice)
+  if (loaded.failure !== undefined)
+    printErrorLine(
+      `warning: ${loaded.failure.message}\n  Using the machine ${machine.id}, which was created before that.`,
+    )
+  if (listTransitionDefinitions(machine).some((transition) => 'cond' in transition))
+    printErrorLine(`warning: ${file}: "cond" of XState 4 is ignored; XState 5 calls it "guard"`)
+  return machine
+}
+
+function chooseMachine(file: string, loaded: ApplicationFile, choice: string | undefined): AnyStateMachine {
+  const { exported, failure, created = [] } = loaded
+  const candidates = listMachines(loaded)
+  const machines = [...new Set(candidates.values())]
+  const chosen = candidates.get(choice ?? 'default') ?? [...machines, ...created].find(({ id }) => id === choice)
+  const machine = choice === undefined && machines.length === 1 ? machines[0] : chosen
+  if (machine !== undefined) return machine
+  if (failure !== undefined && (machines.length === 0 || choice !== undefined)) throw failure
+  const factory = listExports(exported).find(([name]) => name === choice)?.[1]
+  if (typeof factory === 'function') return callFactory(`${file}#${choice}`, () => factory())
+  if (machines.length === 0)
+    throw new InvalidInputError(
+      `${file}: has no XState 5 machine; export the result of createMachine, or pass it to testModel. ` +
+        `If an exported function returns it, write ${file}#FUNCTION. ` +
+        'To draw the run of a scenario, use orrery draw with --timeline, --sequence or --lifecycle.',
+    )
+  const names = [...candidates.keys()].map((key) => `${file}#${key}`)
+  throw new InvalidInputError(`${file}: choose a machine: ${names.join(', ')}`)
+}
+
+function callFactory(name: string, factory: () => unknown): AnyStateMachine {
+  printErrorLine(`Calling ${name} without arguments.`)
+  let result: unknown
+  try {
+    result = factory()
+  } catch (error) {
+    throw new InvalidInputError(describeUserError(name, error))
+  }
+  if (isMachine(result)) return result
+  throw new InvalidInputError(`${name}: the function returns no XState 5 machine`)
+}
+
+/** Returns a file's machines. The key is the export name, or the machine's ID if it is not exported. */
+function listMachines({ exported, models, created = [] }: ApplicationFile): Map<string, AnyStateMachine> {
+  const machines = new Map<string, AnyStateMachine>()
+  for (const [name, value] of [['default', exported] as const, ...listExports(exported)]) {
+    const machine = isModel(value) ? value.machine : value
+    if (isMachine(machine)) machines.set(name, machine)
+  }
+  const tested = models.map(({ machine }) => machine)
+  const hasNoMachine = machines.size + tested.length === 0
+  for (const [name, value] of hasNoMachine ? listExports(exported) : []) {
+    const machine = created.find(({ config }) => config === value) ?? tryConfiguration(value)
+    if (machine !== undefined) machines.set(name, machine)
+  }
+  for (const machine of hasNoMachine ? created : tested) {
+    if (!isMachine(machine) || [...machines.values()].includes(machine)) continue
+    let name = machine.id
+    for (let count = 2; machines.has(name); count++) name = `${machine.id}-${count}`
+    machines.set(name, machine)
+  }
+  return machines
+}
+
+/** Creates a machine from an exported configuration, which another file would pass to `createMachine`. */
+function tryConfiguration(value: unknown): AnyStateMachine | undefined {
+  const config = Object(value)
+  if (!('states' in config)) return undefined
+  const hasStart = typeof config.initial === 'string' || config.type === 'parallel'
+  if (!hasStart || typeof config.states !== 'object' || 'transition' in config) return undefined
+  // A part of a larger configuration can have targets outside itself, for which this throws.
+  return tryCall(() => createMachine(config))
+}

@@ -1,0 +1,99 @@
+/** The rule for the TLS Secrets of Ingresses and Gateways. */
+import { GATEWAYS, type Gateway, isReferencePermitted, listItems } from '#machines/addons/ingress/gateway-api'
+import { INGRESSES, type Ingress } from '#machines/addons/ingress/routing'
+import { findGeneratedSecret } from '#manifests/generated-secrets'
+import { getKeys } from '#manifests/placeholders'
+import { type ApiObject, objectKey } from '#protocol/objects'
+import type { ObjectHistory } from '../queries/object-history.ts'
+import { containsName } from '../queries/object-writers.ts'
+import {
+  describeMissingGrant,
+  formatAlternatives,
+  listNeighbours,
+  listTemplatesIn,
+  type PodTemplate,
+  type ReferenceRule,
+} from './rule.ts'
+import { listCustomHistory, mayActIn, mayOperatorCreate, wasGranted } from './suppliers.ts'
+
+interface CertificateUse {
+  readonly from: ApiObject
+  readonly name: string
+  readonly namespace: string | undefined
+}
+
+function listIngressCertificates(from: Ingress): CertificateUse[] {
+  const { namespace, annotations } = from.metadata
+  if (annotations?.['nginx.ingress.kubernetes.io/ssl-passthrough'] === 'true') return []
+  // An entry without a name asks for the controller's default certificate.
+  return (from.spec?.tls ?? []).flatMap(({ secretName: name }) => (name ? { from, name, namespace } : []))
+}
+
+const listGatewayCertificates = (from: Gateway): CertificateUse[] =>
+  listItems(from.spec?.listeners)
+    .filter(({ tls }) => tls?.mode !== 'Passthrough')
+    .flatMap(({ tls }) => listItems(tls?.certificateRefs))
+    .filter(({ kind = 'Secret' }) => kind === 'Secret')
+    .map(({ name, namespace = from.metadata.namespace }) => ({ from, name: String(name), namespace }))
+
+/** Whether cert-manager issues the certificate. It does so only in the namespace of the annotated object. */
+function isIssued({ from: { metadata }, namespace }: CertificateUse): boolean {
+  const { annotations = {} } = metadata
+  const issuer = annotations['cert-manager.io/issuer'] || annotations['cert-manager.io/cluster-issuer']
+  return metadata.namespace === namespace && (Boolean(issuer) || annotations['kubernetes.io/tls-acme'] === 'true')
+}
+
+/** The annotations with which Reflector, kubernetes-replicator and Config Syncer copy a Secret to other namespaces. */
+const COPY_ANNOTATION = /reflection-auto-enabled|mittwald\.de\/replicate-to|kubed\.appscode\.com\/sync/
+/** Custom resources that commonly stand for a Secret, such as VaultStaticSecret and OnePasswordItem. */
+const SECRET_KIND = /Secret|Certificate|Password/
+
+const isCopied = (object: ApiObject): boolean => COPY_ANNOTATION.test(JSON.stringify(object))
+const mentionsName = (object: object, name: string): boolean => containsName(JSON.stringify(object), name)
+
+function isSupplied(history: ObjectHistory, { name, namespace }: CertificateUse): boolean {
+  const reachesNamespace = (object: ApiObject): boolean => mayActIn(object, namespace) || isCopied(object)
+  const generatesSecret = (object: ApiObject): boolean => {
+    const generated = findGeneratedSecret(object)
+    return generated ? generated.name === name : SECRET_KIND.test(object.kind) && mentionsName(object, name)
+  }
+  // A Job that makes a certificate often has the name only in a mounted script.
+  const mayWriteSecret = ({ workload, pod }: PodTemplate): boolean =>
+    (workload.kind === 'Job' || mentionsName(pod.spec, name)) && wasGranted(history, pod, 'create', 'secrets')
+  return (
+    history.list('secrets').some((secret) => secret.metadata.name === name && reachesNamespace(secret)) ||
+    listCustomHistory(history).filter(generatesSecret).some(reachesNamespace) ||
+    listTemplatesIn(history, namespace).some(mayWriteSecret) ||
+    mayOperatorCreate(history, name, namespace)
+  )
+}
+
+function findProblem(history: ObjectHistory, use: CertificateUse, issued: readonly CertificateUse[]) {
+  const { from, name, namespace } = use
+  if (!issued.some((each) => each.name === name && each.namespace === namespace) && !isSupplied(history, use)) {
+    const certificates = history.list('secrets').filter((secret) => getKeys(secret).includes('tls.crt'))
+    const candidates = listNeighbours(certificates, name, namespace).map(objectKey)
+    return {
+      problem: `nothing ever supplied it ${formatAlternatives('TLS Secrets', `${namespace}/${name}`, candidates)}`,
+    }
+  }
+  if (isReferencePermitted(history.listVersions, from, { kind: 'Secret', name, namespace }))
+    return { problem: undefined }
+  return describeMissingGrant(from, namespace)
+}
+
+export const tlsSecret: ReferenceRule = {
+  resolve(history) {
+    const uses = [
+      ...history.list(INGRESSES).flatMap(listIngressCertificates),
+      ...history.list(GATEWAYS).flatMap(listGatewayCertificates),
+    ]
+    const issued = uses.filter(isIssued)
+    return uses.map((use) => ({
+      from: use.from,
+      claim: `takes a certificate from the Secret ${use.namespace}/${use.name}`,
+      ...findProblem(history, use, issued),
+    }))
+  },
+  fix: 'Correct the name, or add the missing object to the test.',
+}

@@ -1,0 +1,104 @@
+/** The rules for a container's `subPath` mounts, and for the `$(NAME)` references in its variables. */
+
+import { listDownwardApiVolumeItems, listProjections } from '#machines/node/kubelet/pod/references'
+import { getKeys, getPlaceholderReason } from '#manifests/placeholders'
+import type { core } from '#protocol/objects'
+import type { ObjectHistory } from '../queries/object-history.ts'
+import { listContainers } from '../queries/pod-templates.ts'
+import {
+  formatAlternatives,
+  listPodTemplates,
+  listVersionsOf,
+  type PodTemplate,
+  type Reference,
+  type ReferenceRule,
+} from './rule.ts'
+
+/** Lists every key that a ConfigMap or Secret has had. Returns undefined if it never existed, or is a placeholder. */
+function listKnownKeys(history: ObjectHistory, resource: string, key: string): string[] | undefined {
+  const versions = listVersionsOf(history, resource, key)
+  return versions.length === 0 || versions.some(getPlaceholderReason) ? undefined : versions.flatMap(getKeys)
+}
+
+/** Lists the files of a volume with ConfigMaps or Secrets. Returns undefined if they are not all known. */
+function listVolumePaths(history: ObjectHistory, volume: core.Volume, namespace: string | undefined) {
+  const projections = listProjections(volume)
+  if (projections.length === 0) return undefined
+  const others = (volume.projected?.sources ?? []).flatMap(
+    (each) => each.serviceAccountToken ?? each.clusterTrustBundle ?? [],
+  )
+  const paths = [...others, ...listDownwardApiVolumeItems(volume)].map(({ path }) => path)
+  for (const { kind, name, items } of projections) {
+    const own =
+      items.length > 0 ? items.map(({ path }) => path) : listKnownKeys(history, `${kind}s`, `${namespace}/${name}`)
+    if (own === undefined) return undefined
+    paths.push(...own)
+  }
+  return paths
+}
+
+/** The kubelet keeps the files in the directory `..data`, and links to them from the root of the volume. */
+const splitPath = (path: string): string[] => path.split('/').filter((part) => !['', '.', '..data'].includes(part))
+
+const SOURCE_KINDS = { configmap: 'ConfigMap', secret: 'Secret' }
+
+function resolveSubPaths(history: ObjectHistory, { workload, pod }: PodTemplate): Reference[] {
+  const mounts = listContainers(pod.spec).flatMap(({ volumeMounts = [] }) => volumeMounts)
+  return mounts.flatMap(({ name, subPath = '' }) => {
+    const parts = splitPath(subPath)
+    const volume = pod.spec.volumes?.find((each) => each.name === name)
+    if (parts.length === 0 || volume === undefined) return []
+    const paths = listVolumePaths(history, volume, pod.metadata.namespace)
+    if (paths === undefined) return []
+    const sources = listProjections(volume).map((source) => `the ${SOURCE_KINDS[source.kind]} ${source.name}`)
+    const exists = paths.map(splitPath).some((path) => parts.every((part, i) => part === path[i]))
+    return {
+      from: workload,
+      claim: `mounts the subPath ${subPath} of ${sources.join(' and ')}`,
+      problem: exists ? undefined : `the volume never had that file ${formatAlternatives('files', subPath, paths)}`,
+    }
+  })
+}
+
+export const subPathKey: ReferenceRule = {
+  resolve: (history) => listPodTemplates(history).flatMap((template) => resolveSubPaths(history, template)),
+  fix: 'Correct the subPath or the key, because the kubelet mounts an empty directory in place of a missing file.',
+}
+
+/** Lists each `$(NAME)` that `env` defines only further down. The kubelet leaves it as it is, unless `envFrom` has it. */
+export const listForwardReferences = ({ env = [] }: core.Container) =>
+  env.flatMap(({ name: variable, value = '' }, index) =>
+    [...value.matchAll(/\$\$|\$\(([^)]+)\)/g)]
+      .map(([, target = '']) => ({ variable, target }))
+      .filter(({ target }) => env.findIndex(({ name }) => name === target) > index),
+  )
+
+function mayImport(
+  history: ObjectHistory,
+  source: core.EnvFromSource,
+  namespace: string | undefined,
+  variable: string,
+) {
+  const { configMapRef, secretRef, prefix = '' } = source
+  const resource = configMapRef ? 'configmaps' : 'secrets'
+  const keys = listKnownKeys(history, resource, `${namespace}/${(configMapRef ?? secretRef)?.name}`)
+  return keys === undefined || keys.some((key) => prefix + key === variable)
+}
+
+const resolveForwardReferences = (history: ObjectHistory, { workload, pod }: PodTemplate): Reference[] =>
+  listContainers(pod.spec).flatMap((container) =>
+    listForwardReferences(container)
+      .filter(
+        ({ target }) => !container.envFrom?.some((each) => mayImport(history, each, pod.metadata.namespace, target)),
+      )
+      .map(({ variable, target }) => ({
+        from: workload,
+        claim: `uses $(${target}) in the variable ${variable} of the container ${container.name}`,
+        problem: `${target} is only defined further down, so the text is not expanded`,
+      })),
+  )
+
+export const variableOrder: ReferenceRule = {
+  resolve: (history) => listPodTemplates(history).flatMap((template) => resolveForwardReferences(history, template)),
+  fix: 'In env, define each variable before the variables that refer to it.',
+}

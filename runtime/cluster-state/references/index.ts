@@ -1,0 +1,51 @@
+/** The table of the rules for references. See docs/decisions/0061-references-are-resolved-against-history.md. */
+
+import { groupBy } from '#actor-model/base/collections'
+import type { ObjectHistory } from '../queries/object-history.ts'
+import { getId } from '../queries/pod-templates.ts'
+import { scaleTarget } from './autoscalers.ts'
+import { tlsSecret } from './certificates.ts'
+import { subPathKey, variableOrder } from './containers.ts'
+import { clusterHost } from './hosts.ts'
+import { ingressClass, routeBackend, routeParent } from './routes.ts'
+import type { ReferenceOptions, ReferenceRule } from './rule.ts'
+import { namedTargetPort, podSelector, sharedSelector } from './selectors.ts'
+
+const REFERENCE_RULES: readonly ReferenceRule[] = [
+  scaleTarget,
+  podSelector,
+  sharedSelector,
+  namedTargetPort,
+  routeBackend,
+  routeParent,
+  ingressClass,
+  tlsSecret,
+  subPathKey,
+  clusterHost,
+  variableOrder,
+]
+
+interface ReferenceResult {
+  /** The object that has the reference, as `Kind/namespace/name`. */
+  readonly object: string
+  /** Says what refers to what, and identifies the reference across runs. */
+  readonly description: string
+  /** Undefined unless the reference is broken. */
+  readonly message: string | undefined
+  /** What to change if the reference is broken, as a sentence. */
+  readonly fix: string
+  /** As in `Reference`. */
+  readonly missingService: string | undefined
+}
+
+/** Resolves every reference that a rule knows. Of those with the same description, a broken one is kept. */
+export function resolveReferences(history: ObjectHistory, options: ReferenceOptions): ReferenceResult[] {
+  const results = REFERENCE_RULES.flatMap((rule) =>
+    rule.resolve(history, options).map(({ from, claim, problem, missingService, fix = rule.fix }) => {
+      const object = getId(from)
+      const description = `${object} ${claim}`
+      return { object, description, missingService, fix, message: problem && `${description}, but ${problem}.` }
+    }),
+  )
+  return groupBy(results, ({ description }) => description).map((all) => all.find(({ message }) => message) ?? all[0])
+}

@@ -1,0 +1,457 @@
+/** The table of all warnings that a test can get, and the option `warnings`. `npm run update` makes a page of the table. */
+import * as v from 'valibot'
+import { findSimilarName } from '#actor-model/base/nearest'
+import { mapOf, oneOf } from '#base/schema'
+
+export interface WarningDefinition {
+  /** The section of the reference. */
+  readonly group: 'Conditions' | 'Setup' | 'Models' | 'Fault searches' | 'Operators' | 'Command line'
+  /** What has happened and why it matters, as a paragraph of Markdown. */
+  readonly meaning: string
+  /** What to do about it. */
+  readonly cure: string
+  /** What may follow the ID after a colon, such as "the name of the condition". Absent if nothing may. */
+  readonly subject?: string
+}
+
+const CONDITION = 'the name of the condition'
+const STATE = 'the name of the state'
+
+export const WARNINGS = {
+  'constant-condition': {
+    group: 'Conditions',
+    meaning:
+      'A condition read nothing from the cluster, and its result never changed. It probably uses an object, a list or a snapshot that was fetched before the condition ran. Such values do not update, so the condition misses every change.',
+    cure: "Query the cluster inside the condition, as in `(c) => c.deployment('web').available`.",
+    subject: CONDITION,
+  },
+  'stopped-actor': {
+    group: 'Conditions',
+    meaning:
+      'A condition read an actor, such as a kubelet, that was not running. A stopped actor matches no state, so a condition such as "the actor is not in the state `failed`" is true for that reason alone.',
+    cure: 'Look the actor up inside the condition with `c.actor(…)`, so that you get the new actor after a restart. If the actor may rightly be stopped, check the `status` of its snapshot.',
+    subject: CONDITION,
+  },
+  'unseen-state': {
+    group: 'Conditions',
+    meaning:
+      'An `always` condition asked whether an actor is in a certain state. The actor entered and left that state while it handled a single event, so no snapshot shows the state, and the condition could not notice it.',
+    cure: 'Count how often the state was entered, with `cluster.actor(name).countEntries(state)`.',
+    subject: CONDITION,
+  },
+  'wrong-namespace': {
+    group: 'Conditions',
+    meaning:
+      'A condition listed objects in a namespace that never had any of that kind, while another namespace did. A check such as `every(…)` is true for an empty list, so the condition may have checked nothing.',
+    cure: "Pass the right namespace to the query, as in `c.pods({ namespace: 'shop' })`.",
+    subject: CONDITION,
+  },
+  'cumulative-traffic': {
+    group: 'Conditions',
+    meaning:
+      'An `eventually` condition was true at once, because it counted requests from before your last command or fault. The totals of `traffic()` cover all requests since the traffic started, so the condition would pass even if every new request failed.',
+    cure: "Read only the recent requests, as in `requests.last('30s').succeeded`.",
+    subject: CONDITION,
+  },
+  regression: {
+    group: 'Conditions',
+    meaning:
+      'An `eventually` condition passed, and later became false again, although the test gave no further command or fault. The test still passes, because `eventually` had finished checking by then.',
+    cure: 'Look at the change that the warning names. To make this fail the test, add an `always` condition with the same check after the `eventually` call.',
+    subject: CONDITION,
+  },
+  'stale-status': {
+    group: 'Conditions',
+    meaning:
+      'An `always` condition read the status of an object while nothing was updating it, for example because the control plane was down. A Deployment then keeps its last status, and can look available although its pods are gone.',
+    cure: 'End the fault before the test ends, or check requests from `traffic()` in place of a status.',
+    subject: CONDITION,
+  },
+  'unreached-sometimes': {
+    group: 'Conditions',
+    meaning:
+      'A `sometimes` condition must be true in at least one run of a test. Only one run was made, and the condition was never true in it. If that happens in all runs of the full test, the test fails.',
+    cure: 'Run the test with all its seeds and faults, with `orrery test` or `scenarioTest`.',
+    subject: CONDITION,
+  },
+  'early-assertion': {
+    group: 'Conditions',
+    meaning:
+      'The last assertion of the test ran before the last command or fault had taken effect. An assertion checks one instant: it saw the old value, and that value changed soon afterwards.',
+    cure: 'Use `eventually` to wait for the new value, or `always` to require that the old value stays.',
+  },
+  'unchecked-action': {
+    group: 'Conditions',
+    meaning:
+      'The test ends with a command or a fault, and nothing checks its effect. The test would pass even if that last change broke your application.',
+    cure: 'Add `eventually(…)` or `waitForReady()` after the last command or fault.',
+  },
+  'late-crash': {
+    group: 'Conditions',
+    meaning:
+      'A container crashed, and no condition of the test noticed. Either it crashed for the first time after your test had ended, while the simulator kept running to catch late failures. Or its liveness probe killed it while `eventually` was checking that a condition stays true.',
+    cure: "Find out why the container crashes. To make a crash fail the test, add `always('no restarts', (c) => c.pods().every((pod) => pod.restarts === 0))`.",
+    subject: 'the workload, such as `Deployment/default/web`',
+  },
+  'short-look-ahead': {
+    group: 'Conditions',
+    meaning:
+      'After your test ends, the simulator keeps running to catch late failures. This is called the look-ahead. The cluster was so busy that the look-ahead reached its default limit on simulation work, so a later failure would be missed. You get this warning if it stopped within ten simulated minutes, before a timer that was already set, or before it had finished checking an `always` condition that reads the clock.',
+    cure: "Set how long to keep running, such as `lookAhead: '24h'` (`--look-ahead 24h`). The work limit then does not apply.",
+  },
+  'unread-traffic': {
+    group: 'Conditions',
+    meaning:
+      'The test sent requests with `traffic()`, but could not have noticed that they fail. It never read their results, read only their latency, or read the results before any request had finished. A failed request does not fail a test by itself.',
+    cure: 'Keep the result of `traffic()`, and check its `failed` count after time has passed, or in an `always` condition.',
+    subject: 'the host of the URL',
+  },
+  'no-data': {
+    group: 'Conditions',
+    meaning:
+      'An `always` condition that reads `requests.last(…)` is skipped while there are no recent requests. There were none from one of your commands or faults until the condition ended, so the condition did not check the effect of that change.',
+    cure: 'Keep the traffic running. Or end the condition before that change, by calling `stop()` on the result of `always()`.',
+    subject: CONDITION,
+  },
+  'timing-gap': {
+    group: 'Conditions',
+    meaning:
+      'A command, a fault, or the start or stop of traffic [ran later than you may expect](#an-action-comes-too-late). After an `eventually` condition becomes true, the simulator checks that it stays true, by default for at least a minute, and your next change waits for that check. A workload or the traffic changed during the wait. You also get this warning if traffic paused because the workload that sends it had no running pod.',
+    cure: "If the wait is fine, state its length in the `eventually` call, such as `{ stableFor: '1m' }`. To act without waiting, pass `{ stableFor: 0 }`. If traffic paused, send it from a workload that keeps running.",
+    subject: 'the name of the `eventually` condition or, for traffic, the host of the URL',
+  },
+  'redirected-traffic': {
+    group: 'Conditions',
+    meaning:
+      'The only successful requests of a `traffic()` call were redirects, such as from HTTP to HTTPS. Redirects are not followed, so the requests never reached your pods, and would succeed even if your application were down.',
+    cure: 'Send the traffic to the URL that the redirect leads to. To test the redirect itself, check the `status` that `request()` returns.',
+    subject: 'the host of the URL',
+  },
+  'unchecked-guards': {
+    group: 'Conditions',
+    meaning:
+      'The state machine that you gave to `conformsTo` or `orrery conform` has guards. The check sees only how objects changed state, so it cannot evaluate a guard, and it allowed every guarded transition.',
+    cure: 'Check what the guards require with an `always` condition, and then turn this warning off.',
+  },
+
+  'unused-profile': {
+    group: 'Setup',
+    meaning:
+      'An entry of the `images` option matched no container of any pod or pod template. The behaviour that the entry describes, such as a slow start or a crash, was never simulated.',
+    cure: 'Correct the `image` or the `command` of the entry, or remove the entry.',
+    subject: 'the `image` of the entry',
+  },
+  'broken-reference': {
+    group: 'Setup',
+    meaning:
+      'An object [refers to something](#references) that never existed during the test, or never fitted. For example, an Ingress routes to a misspelt Service. Kubernetes accepts such an object without an error.',
+    cure: 'Correct the reference. If your platform supplies the missing object, add that object to the test, or turn the warning off for the object that refers to it.',
+    subject: 'the object that has the reference, such as `Ingress/default/web`',
+  },
+  'undeclared-port': {
+    group: 'Setup',
+    meaning:
+      'A request or a probe used a port that is not among the ports that the pod declares. It succeeded only because the simulator, which does not run images, assumed that the port is open. If the number is wrong, connections will fail on a real cluster.',
+    cure: "Correct the Service's `targetPort` or the probe's port, or declare the port as a `containerPort`.",
+    subject: 'the Service, or the workload of the probe, such as `Service/default/web`',
+  },
+  'undeclared-dependency': {
+    group: 'Setup',
+    meaning:
+      'A container answered a request or completed a Job, although a host that its settings name, such as its database, was down or blocked. The simulator does not run images, so it assumed that the container calls nothing. You also get this warning for an entry of `dependsOn` that had no effect.',
+    cure: 'List what the container calls under `dependsOn` in the `images` option; the warning shows the entry to add. If the container needs no other server, write `dependsOn: []`.',
+    subject: 'the workload, such as `Deployment/default/api`',
+  },
+  'guessed-peer': {
+    group: 'Setup',
+    meaning:
+      'A NetworkPolicy admitted a connection only because of [something that the simulator assumed](network.md#policies-for-another-platform): that an `ipBlock` contains the addresses of your pods, or that a rule without ports covers your DNS server. If that is wrong, your real cluster denies the connection.',
+    cure: 'Select pods by their labels, and give DNS a rule for port 53. If the rule is right for your cluster, turn the warning off for that policy.',
+    subject: 'the policy, such as `NetworkPolicy/default/web`',
+  },
+  'written-object': {
+    group: 'Setup',
+    meaning:
+      'A Secret or ConfigMap was missing from your manifests. A workload is given its name, so the simulator [assumed that this workload creates it](inputs.md#objects-that-a-program-writes), and made up a placeholder. If nothing creates the object, the pods that need it will not start on a real cluster.',
+    cure: 'If the workload creates the object, list the object under `creates` in the `images` option or the `orrery.dev/behaviour` annotation. Otherwise add the object to your manifests.',
+    subject: 'the object, such as `Secret/default/tls`',
+  },
+  'stored-data': {
+    group: 'Setup',
+    meaning:
+      'The test depends on [data in a volume](container-behaviour.md#what-a-volume-has-stored) that would be different on a real cluster. Either a database was started with a new password on existing data, and the real image would keep the old password. Or the test read files that a shell script may have changed, in a part that the simulator could not run.',
+    cure: 'For a database, keep the password the same across upgrades and installations. For files, move the commands that write them to a shell script that the simulator can run in full.',
+    subject: 'the workload that started or was read, such as `StatefulSet/default/db`',
+  },
+  'unused-code': {
+    group: 'Setup',
+    meaning:
+      'Some of your code never ran, so the test says nothing about it. Either your controller, webhook function or external system was never called, or the test set a real timer such as `setTimeout`, which does not fire while simulated time passes.',
+    cure: "Create an object that your controller or webhook handles, and check the rules of the webhook's configuration. In place of a real timer, call `run('30s')` and then act, or use a timer of RxJS.",
+    subject: 'the name of the controller, webhook or external system, or `setTimeout`, `setInterval` or `setImmediate`',
+  },
+  'failing-code': {
+    group: 'Setup',
+    meaning:
+      'Some of your code failed every time that it ran, so the test ran without its work. This applies to a controller or a webhook function that always threw, a `fromClient` function or a `runKubectl` command that always failed, and a `fromWatch` actor whose list requests were all rejected.',
+    cure: 'Correct the cause of the error that the warning shows.',
+  },
+  'unfired-fault': {
+    group: 'Setup',
+    meaning:
+      'A fault that your test asked for never fired, for example because its target was already down, or because the test ended first. The test does not show what happens under that fault.',
+    cure: 'Check the target of the fault, and let time pass beyond its `start`.',
+  },
+  kubectl: {
+    group: 'Setup',
+    meaning:
+      '`apply`, kubectl or Helm printed a warning, for example about a deprecated API or about `memory: 256m`. Or a kubectl command selected no object, so it changed nothing and its effect was not tested.',
+    cure: 'Correct the command or the manifest. If `kubectl delete` may rightly find nothing to delete, add `--ignore-not-found`.',
+    subject: 'the verb, such as `apply` or `install`',
+  },
+  program: {
+    group: 'Setup',
+    meaning:
+      "Your Node.js program, running in a simulated pod, emitted a warning. Or it used a feature of a fake server, such as the simulator's database, that differs from the real server.",
+    cure: 'Read the message, and correct your Node.js program if the message applies to it. Otherwise turn the warning off.',
+  },
+  'upstream-bug': {
+    group: 'Setup',
+    meaning:
+      'The run met a known bug of Kubernetes itself. The simulator reproduces the bug on purpose, because a real cluster of that version has it too.',
+    cure: 'Read the Kubernetes issue that the warning links to. If your application can live with the bug, turn the warning off.',
+  },
+
+  'unseen-step': {
+    group: 'Models',
+    meaning:
+      "Nothing checks the effect of one event of your model. The conditions of the next state are true even without the event, so the test would pass if the event's function did nothing. For an `after` timer, the warning means that no condition changed when the timer was due.",
+    cure: 'In `states`, make the next state check something that is false until the event has happened. If your model checks answers (`meta.answer`), add an event whose answer differs between the two states. If the event should change nothing, turn the warning off for that event.',
+    subject: 'the type of the event',
+  },
+  'state-lapse': {
+    group: 'Models',
+    meaning:
+      "The condition of a state was false for a while, during an event that does not leave that state in your model. Such an event moves between the state's children, has no target, or is ignored. The test still passes, because the condition became true again.",
+    cure: "To make this fail the test, add the condition to the model's `always`. If the interruption is intended, make the state itself the target of the transition.",
+    subject: STATE,
+  },
+  'short-lived-state': {
+    group: 'Models',
+    meaning:
+      'A path of your model ended in a state, and the condition of that state turned false within ten simulated minutes, with no further event. The model says that the system stays in the state, so either the system or the model is wrong.',
+    cure: 'Find out what ended the state. If it is meant to end by itself, give it an `after` transition.',
+    subject: STATE,
+  },
+  'impure-guard': {
+    group: 'Models',
+    meaning:
+      'A guard of your model reads the clock or a random number. The paths to test are generated with one fixed time and one random value, so they may miss an outcome of the guard.',
+    cure: 'Use `after` for a deadline, or send the time or the random value in an event.',
+  },
+  'timer-order': {
+    group: 'Models',
+    meaning:
+      'The path generator could not keep track of when each `after` timer of your model is due. A path may therefore fire the timers in an order that their delays make impossible, and fail although your system is correct.',
+    cure: 'Leave a short, repeating timer out of the model, or exclude the impossible orders with `traversal.filterEvents`.',
+  },
+  'refused-events': {
+    group: 'Models',
+    meaning:
+      'A guard of your model refuses an event in some state, and no path sends the event there. The test would pass even if your system wrongly accepted the event.',
+    cure: 'Set `sendIgnoredEvents: true` to send such events too. If the guards only keep the model small, turn the warning off.',
+  },
+  'untaken-transitions': {
+    group: 'Models',
+    meaning:
+      'No path takes one of the transitions of your model, although the paths reach the states at both of its ends. That transition was not tested. Usually its guard is false for every payload that was tried.',
+    cure: 'Add an entry to `payloads` that satisfies the guard, or list the event in `allowUnreached`.',
+  },
+  'missed-state': {
+    group: 'Models',
+    meaning:
+      'In a run with injected faults, an `after` timer ended a state of your model while the run was waiting for a fault to end. The conditions and assertions of that state were skipped in that run.',
+    cure: 'Use shorter faults, or give the state a longer `after` delay.',
+  },
+  'ignored-cluster': {
+    group: 'Models',
+    meaning:
+      'The `setup` function of your model returned an object with a cluster in a field that is not named `cluster`. No simulated time passes in such a cluster, so it was neither waited for nor checked.',
+    cure: 'Name the field `cluster`.',
+  },
+  'ignored-options': {
+    group: 'Models',
+    meaning:
+      'Some options that you set had no effect. For example, `within` cannot apply to a model whose system has no cluster or clock, and the cluster options of the config file do not apply to a model.',
+    cure: 'Remove the options that the warning lists, or set them in the place that it names.',
+  },
+
+  'untried-faults': {
+    group: 'Fault searches',
+    meaning:
+      'The test ended before it had tried all possible faults or seeds. Each needs a run of its own, and the `budget` option limits the number of runs. A bug that only an untried fault exposes would be missed.',
+    cure: 'Raise `budget` (`--budget`).',
+  },
+  'no-fault-tested': {
+    group: 'Fault searches',
+    meaning:
+      'The test was meant to run under random faults, but none fired at a time when a condition could notice it. Random faults start only while your test function lets time pass, and not while `eventually` waits. Faults at the calls and timers of your own code may still have been tested.',
+    cure: "Let time pass in the test function, for example with `run('2m')`, or make faults more frequent with `every` (`--every`).",
+  },
+  'spared-code': {
+    group: 'Fault searches',
+    meaning:
+      'Faults were injected, but none of them hit your controllers, your Node.js programs or the actors that you spawned. The pass does not show that your code survives a fault.',
+    cure: 'Let time pass while your code is running, raise `seeds` (`--seeds`), or choose kinds of faults that can hit your code.',
+  },
+  'uncompared-state': {
+    group: 'Fault searches',
+    meaning:
+      'A systematic search (`--systematic`) compares the final objects of each run with those of a run without faults. It could not do so for some runs or some fields, usually because values keep changing even without faults. Damage there would go unnoticed.',
+    cure: 'List the fields that keep changing in `ignoredFields` (`--ignore-fields`), and check the fields that matter with a condition.',
+  },
+  'unready-without-faults': {
+    group: 'Fault searches',
+    meaning:
+      'A custom resource, or a workload that your controller manages, was not ready even at the end of the run without faults. Faults are injected only into the work that this run did, so whatever your controller does once the object is ready was not tested.',
+    cure: 'Add what the object is waiting for to the test, or let the test wait until the object is ready.',
+  },
+  'unused-entry': {
+    group: 'Fault searches',
+    meaning:
+      'An entry in your list of accepted findings (`--accepted`), or in the `suppress` setting of `orrery check`, matches no finding. If the entry stays, it may hide the problem when it returns.',
+    cure: 'Remove the entry if the problem is fixed. Otherwise correct the entry.',
+  },
+
+  'operator-restarted': {
+    group: 'Operators',
+    meaning:
+      'Your operator stopped sending requests although it had work left, so the test restarted it to make it reconcile. The operator may only have been waiting for a long timer, but a restart also hides a missing requeue or watch.',
+    cure: "Make the operator's timers shorter than `--requeue-time`, or raise `--requeue-time`.",
+  },
+  'operator-exited': {
+    group: 'Operators',
+    meaning: "Your operator's process exited after a fault. The test restarted it, as Kubernetes would.",
+    cure: "Handle the error at the end of the operator's log, which the warning shows. If the exit is intended, as after a lost leader election, turn the warning off.",
+  },
+  'operator-busy': {
+    group: 'Operators',
+    meaning:
+      "Your operator's timers kept causing changes, so the test stopped waiting for the operator to become idle. The test may have judged a state that was not final.",
+    cure: 'Make the operator write only when the desired state differs from the present one.',
+  },
+  'operator-events-denied': {
+    group: 'Operators',
+    meaning:
+      'Your operator tried to record a Kubernetes Event, and RBAC forbade it. Its Events will be missing from `kubectl describe`.',
+    cure: "Allow the verbs `create` and `patch` on `events` in the operator's Role or ClusterRole.",
+  },
+  'unmatched-name': {
+    group: 'Operators',
+    meaning:
+      'Your model queried an object that never existed on one of its paths. With `--operator`, each path is judged alone, so the test cannot tell a misspelt name from an object that another path creates.',
+    cure: 'Correct the name. If another path creates the object, turn the warning off.',
+  },
+
+  'skipped-tests': {
+    group: 'Command line',
+    meaning:
+      'Some tests in the file did not run. `orrery test` runs only scenarios and models, and `orrery run` only scenarios. Both leave out what `skip` or `only` excludes.',
+    cure: 'Run the file with its test runner, such as vitest, and remove any `skip` or `only`.',
+  },
+  'untested-object': {
+    group: 'Command line',
+    meaning:
+      '`orrery run` or `orrery check` could not test an object, such as a workload that has no pods. The result of the command says nothing about that object.',
+    cure: 'The warning says what to change. For example, give a Deployment at least one replica, or give a DaemonSet a node that it matches. If the object is meant to be idle, you can turn the warning off for `orrery run`.',
+  },
+  'missing-object': {
+    group: 'Command line',
+    meaning:
+      'The manifests that you gave to `orrery run` refer to an object, such as a Secret, that they do not define. Whatever needs the object may not start or work on a real cluster.',
+    cure: 'Add the object to your manifests, or correct the name. If an operator or a container creates the object, pass `--assume-missing`.',
+  },
+  'late-exit': {
+    group: 'Command line',
+    meaning:
+      'After the workloads were ready, `orrery run` or `orrery check` kept the cluster running to catch late failures. A container then exited with code 0, and Kubernetes restarted it. The usual cause is a command such as `sleep 3600`.',
+    cure: 'Give the container a command that does not end, such as `sleep infinity`, or run it as a Job.',
+  },
+  'changed-replay': {
+    group: 'Command line',
+    meaning:
+      '`orrery replay` repeated a recorded run, and the new run differs from the recording, because the test or your Node.js program has changed. The verdict is that of the new run.',
+    cure: 'Nothing needs to change if you are checking a fix. To see the original failure, replay with the code that was recorded.',
+  },
+} as const satisfies Readonly<Record<string, WarningDefinition>>
+
+/** A kind of warning, without a subject. */
+export type WarningName = keyof typeof WARNINGS
+
+/**
+ * The ID of a warning, which it prints in square brackets. An ID such as `unseen-step` means every warning of that
+ * kind, and `unseen-step:restart` means only the one about `restart`.
+ */
+export type WarningId = WarningName | `${WarningName}:${string}`
+
+/** `'warn'` prints a warning, `'fail'` makes it fail the test, and `'off'` drops it. */
+export type WarningLevel = 'warn' | 'fail' | 'off'
+
+/**
+ * What to do about each warning, by its ID. A specific ID such as `unseen-step:restart` takes precedence over
+ * `unseen-step`, which takes precedence over `*`. The default is `'warn'`. See docs/reference/warnings.md.
+ *
+ * @example
+ * { '*': 'fail', 'unseen-step:restart': 'off' }
+ */
+export type WarningLevels = { readonly [Id in WarningId | '*']?: WarningLevel }
+
+/** Splits an ID at its first colon. A subject may have further ones, as an image does. */
+export function parseWarningId(id: string): { readonly name: string; readonly subject: string | undefined } {
+  const colon = id.indexOf(':')
+  if (colon < 0) return { name: id, subject: undefined }
+  return { name: id.slice(0, colon), subject: id.slice(colon + 1) }
+}
+
+/** Combines the option from several places. For the same ID, a later one takes precedence. */
+export function mergeWarningLevels(...sources: readonly (WarningLevels | undefined)[]): WarningLevels | undefined {
+  const given = sources.filter((levels) => levels !== undefined)
+  // A single value is passed on as it is, so that validation can still reject one that is not an object.
+  return given.length > 1 ? Object.assign({}, ...given) : given[0]
+}
+
+export function getWarningLevel(levels: WarningLevels | undefined, id: WarningId): WarningLevel {
+  const name = parseWarningId(id).name as WarningName
+  return levels?.[id] ?? levels?.[name] ?? levels?.['*'] ?? 'warn'
+}
+
+/** Whether the work of finding a warning is needed: it is on, at least for some subject. */
+export function isWarningOn(levels: WarningLevels | undefined, id: WarningId): boolean {
+  if (getWarningLevel(levels, id) !== 'off') return true
+  return Object.entries(levels ?? {}).some(([key, level]) => key.startsWith(`${id}:`) && level !== 'off')
+}
+
+function findIdProblem(id: string): string | undefined {
+  if (id === '*') return undefined
+  const { name, subject } = parseWarningId(id)
+  if (!Object.hasOwn(WARNINGS, name)) {
+    const similar = findSimilarName(name, Object.keys(WARNINGS))
+    const suggestion = similar === undefined ? '' : ` Did you mean "${similar}"?`
+    return `there is no warning "${name}".${suggestion} The IDs are listed in docs/reference/warnings.md.`
+  }
+  if (subject === undefined) return undefined
+  const definition: WarningDefinition = WARNINGS[name as WarningName]
+  if (definition.subject === undefined) return `the warning "${name}" has no subject. Remove ":${subject}".`
+  if (subject === '' || subject === '*') return `to mean every subject, write only "${name}".`
+  return undefined
+}
+
+const idSchema = v.pipe(
+  v.string(),
+  v.check(
+    (id) => findIdProblem(id) === undefined,
+    ({ input }) => findIdProblem(input) as string,
+  ),
+)
+
+export const warningLevelsSchema: v.GenericSchema<WarningLevels> = mapOf(oneOf(['warn', 'fail', 'off']), idSchema)

@@ -1,0 +1,130 @@
+/** Installs an application with a sequence of kubectl commands, and advances virtual time until they have ended. */
+
+import { groupBy } from '#actor-model/base/collections'
+import type { Duration } from '#actor-model/options/duration'
+import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
+import { CRD_RESOURCE } from '#api/crd/crd'
+import { LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
+import { isHook } from '#manifests/hooks'
+import type { LocatedManifest } from '#manifests/problems'
+import { formatObjectProblem, getManifestId } from '#manifests/source-position'
+import type { ManifestObject } from '#protocol/kubectl'
+import { RELEASE_NAME_ANNOTATION } from '#runtime/cluster-state/queries/release-view'
+import { applyObjects } from './apply-objects.ts'
+import { executeHooks } from './hooks.ts'
+import { addPlaceholders } from './placeholders.ts'
+import { awaitUsable, findLive, type InstallTarget, isPlaceholder } from './target.ts'
+
+/** The options of `cluster.apply`. */
+export interface ApplyOptions {
+  /** The file name to show in error messages. */
+  readonly file?: string | undefined
+  /** The namespace of objects that name none. It is created if necessary. Default: the cluster's `namespace`. */
+  readonly namespace?: string | undefined
+  /**
+   * Whether to create placeholders for objects that your manifests refer to, but that neither they nor the cluster
+   * contain. This covers Secrets, ConfigMaps, PersistentVolumeClaims, PersistentVolumes, Namespaces, ServiceAccounts,
+   * StorageClasses, PriorityClasses and RuntimeClasses. Default false.
+   */
+  readonly assumeMissing?: boolean | undefined
+  /**
+   * The timeout in simulated time for each Helm hook and each kubectl command that `apply` runs, including retries. The
+   * default is `'5m'` for a hook, as in Helm, and otherwise `'10m'`.
+   */
+  readonly within?: Duration | undefined
+}
+
+export interface InstallOptions extends Omit<ApplyOptions, 'assumeMissing'> {
+  /** A list gives the placeholders to create, in place of one for every missing object. */
+  readonly assumeMissing?: boolean | readonly ManifestObject[] | undefined
+  /** Whether each stage is an upgrade. Attempts share it, so that a retried installation does not become an upgrade. */
+  readonly upgradesByStage?: Map<string | undefined, boolean>
+}
+
+/** Names one object of each chart that the cluster already has. Several releases may share a Namespace or a CRD. */
+export function detectChartUpgrades(
+  cluster: InstallTarget,
+  manifests: readonly LocatedManifest[],
+): SimulationGapOccurrence[] {
+  const isInstalled = (manifest: LocatedManifest): boolean => {
+    if (manifest.source?.chart === undefined || ['namespaces', CRD_RESOURCE].includes(manifest.resource)) return false
+    // A hook may have only a `generateName`.
+    const annotations = isHook(manifest) ? {} : (findLive(cluster, manifest)?.metadata.annotations ?? {})
+    return LAST_APPLIED_ANNOTATION in annotations || RELEASE_NAME_ANNOTATION in annotations
+  }
+  return groupBy(manifests.filter(isInstalled), ({ source }) => source?.chart ?? '').map(([first]) => ({
+    feature: 'chart-upgrade',
+    object: getManifestId(first),
+    field: 'metadata.name',
+  }))
+}
+
+/** A real cluster would refuse the first query or command too, but those do not know the manifest's file. */
+function requireMirroredNamespace({ reader }: InstallTarget, manifests: readonly LocatedManifest[]): void {
+  const { mirror } = reader
+  if (mirror === undefined) return
+  for (const manifest of manifests) {
+    const { namespace } = manifest.object.metadata
+    if (!namespace || namespace === mirror.namespace) continue
+    mirror.refuse(
+      formatObjectProblem(manifest, `the namespace "${namespace}"`, 'metadata.namespace'),
+      `remove the namespace from the manifests, or set it to "${mirror.namespace}"`,
+    )
+  }
+}
+
+/**
+ * Applies Namespaces, CRDs and placeholders, then the pre hooks, the other objects in order, and the post hooks.
+ * A GitOps application with hooks does so on its own, after the objects that its hooks may need.
+ *
+ * @param selects Applies only a part of the input. Placeholders are still those of the whole.
+ */
+export function installManifests(
+  cluster: InstallTarget,
+  input: readonly LocatedManifest[],
+  { assumeMissing, within, upgradesByStage = new Map() }: InstallOptions,
+  selects: (manifest: LocatedManifest) => boolean = () => true,
+): void {
+  const manifests = input.filter(selects)
+  requireMirroredNamespace(cluster, manifests)
+  const objects = addPlaceholders(cluster, manifests, input, assumeMissing)
+  const prerequisites = listPrerequisites(objects)
+  const rest = objects.filter((each) => !prerequisites.has(each))
+  const needsOrder = manifests.some(isHook) || objects.some(({ resource }) => [CRD_RESOURCE, 'pods'].includes(resource))
+  if (!needsOrder) return applyObjects(cluster, [...prerequisites, ...rest], input, within)
+
+  const stages = planStages(cluster, manifests, rest, upgradesByStage)
+  applyObjects(cluster, [...prerequisites], manifests, within)
+  awaitUsable(cluster, [...prerequisites])
+  for (const { own, isUpgrade, hooks } of stages) {
+    executeHooks(cluster, hooks, isUpgrade ? 'pre-upgrade' : 'pre-install', within)
+    applyObjects(cluster, own, input, within)
+    executeHooks(cluster, hooks, isUpgrade ? 'post-upgrade' : 'post-install', within)
+  }
+}
+
+/** Lists what the other objects may need in order to be accepted: Namespaces, and then CRDs and placeholders. */
+const listPrerequisites = (objects: readonly LocatedManifest[]): ReadonlySet<LocatedManifest> =>
+  new Set([
+    ...objects.filter(({ resource }) => resource === 'namespaces'),
+    ...objects.filter((each) => each.resource === CRD_RESOURCE || isPlaceholder(each)),
+  ])
+
+/** Returns one stage for everything without hooks of its own, and then one for each GitOps application with hooks. */
+function planStages(
+  cluster: InstallTarget,
+  manifests: readonly LocatedManifest[],
+  objects: readonly LocatedManifest[],
+  upgradesByStage: Map<string | undefined, boolean>,
+) {
+  const withHooks = new Set(manifests.filter(isHook).map(({ source }) => source?.application))
+  const getStage = ({ source }: LocatedManifest) =>
+    withHooks.has(source?.application) ? source?.application : undefined
+  return [...new Set([undefined, ...withHooks])].map((stage) => {
+    const own = objects.filter((each) => getStage(each) === stage)
+    const wasApplied = own.some((each) => findLive(cluster, each)?.metadata.annotations?.[LAST_APPLIED_ANNOTATION])
+    const isUpgrade = upgradesByStage.get(stage) ?? wasApplied
+    upgradesByStage.set(stage, isUpgrade)
+    return { own, isUpgrade, hooks: manifests.filter((each) => getStage(each) === stage) }
+  })
+}

@@ -1,0 +1,115 @@
+/** Explains a failed hook by the objects that it needs, and that its own chart creates only later. */
+
+import { ruleAllows } from '#machines/control-plane/kube-apiserver/rbac/rules'
+import { type HookEvent, isHook, listHookEvents, listHooks } from '#manifests/hooks'
+import { getKeys, listEntries, listPodReferences } from '#manifests/placeholders'
+import { getManifestId } from '#manifests/source-position'
+import type { ManifestObject } from '#protocol/kubectl'
+import type { ApiObject, rbac } from '#protocol/objects'
+import { describeApiDenials } from '#runtime/cluster-state/diagnosis/api-denials'
+import { diagnose } from '#runtime/cluster-state/diagnosis/diagnose'
+import { createLiveReader, type DiagnosedCluster } from '#runtime/cluster-state/diagnosis/live-reader'
+import { findServiceByHost } from '#runtime/cluster-state/queries/dependencies'
+import { dropNulls } from '#runtime/cluster-state/queries/pod-templates'
+
+/**
+ * Returns a line for each such object.
+ *
+ * @param manifests The objects and hooks of the chart.
+ */
+export function describeLateObjects(
+  cluster: DiagnosedCluster,
+  hook: ManifestObject,
+  event: HookEvent,
+  manifests: readonly ManifestObject[],
+): string[] {
+  const reader = createLiveReader(cluster)
+  const findLive = ({ resource, object: { metadata } }: ManifestObject) =>
+    reader.get(resource, metadata.name, metadata.namespace)
+  const liveHook = findLive(hook)
+  const blockers = liveHook === undefined ? [] : diagnose(reader, liveHook)
+  const failedHosts = blockers.flatMap(({ destination }) => (destination ? toRequestedHost(destination) : []))
+  const grants = describeApiDenials(cluster.system, blockers).flatMap((denial) => {
+    const clusterRoles = cluster.reader.mirror ? [] : reader.list('clusterroles.rbac.authorization.k8s.io')
+    return findGrant(denial, [...manifests.map(({ object }) => object), ...clusterRoles])
+  })
+  return manifests.flatMap((manifest) => {
+    const order = describeLaterOrder(hook, event, manifest)
+    if (order === undefined) return []
+    const isMissingGrant = grants.includes(manifest.object) && findLive(manifest) === undefined
+    const need = isMissingGrant
+      ? getManifestId(manifest)
+      : describeUnmetNeed(hook.object, failedHosts, manifest.object, () => findLive(manifest))
+    return need ? `The hook needs ${need}, which its own chart creates only ${order}` : []
+  })
+}
+
+/** Drops the port, and a search domain without a namespace, which the nslookup of BusyBox appends to a short name. */
+export const toRequestedHost = (destination: string): string =>
+  destination.replace(/:\d+$/, '').replace(/^([^.]+)(?:\.svc)?\.cluster\.local\.?$/, '$1')
+
+const DENIAL =
+  /User "system:serviceaccount:(.+?)" cannot (\w+) resource "([^"/]+)\/?(.*?)" in API group "(.*?)"(?: in the namespace "(.+?)")?/
+
+/** Returns a binding and its role that would allow the request of the API server's message, or nothing. */
+export function findGrant(denial: string, objects: readonly ApiObject[]): ApiObject[] {
+  const [, account, verb = '', resource = '', subresource = '', group = '', namespace] = DENIAL.exec(denial) ?? []
+  const request = { verb, resource, group, ...(subresource && { subresource }) }
+  const inScope = objects.filter(({ kind, metadata }) => kind.startsWith('Cluster') || metadata.namespace === namespace)
+  for (const binding of inScope.filter(({ kind }) => /^(Cluster)?RoleBinding$/.test(kind))) {
+    const { subjects, roleRef } = binding as Partial<rbac.RoleBinding>
+    const isAccount = (subject: rbac.Subject): boolean =>
+      subject.kind === 'ServiceAccount' && `${subject.namespace || namespace}:${subject.name}` === account
+    const role = inScope.find(({ kind, metadata }) => kind === roleRef?.kind && metadata.name === roleRef.name)
+    if (role === undefined || !listEntries(subjects).some(([, subject]) => isAccount(subject))) continue
+    const { rules } = dropNulls(role) as rbac.Role
+    const validRules = listEntries(rules).filter(([, rule]) => Object.values(rule).every(Array.isArray))
+    if (validRules.some(([, rule]) => ruleAllows(rule, request))) return [binding, role]
+  }
+  return []
+}
+
+/** Says when the command would create `other`, and what to do, if that is after the hook. */
+export function describeLaterOrder(hook: ManifestObject, event: HookEvent, other: ManifestObject): string | undefined {
+  const events = listHookEvents(other)
+  if (events.includes(event)) {
+    const isLater = listHooks([other, hook], event)[0] === hook
+    return isLater ? `as a later ${event} hook. Give that a lower weight than this hook` : undefined
+  }
+  if (!event.startsWith('pre-')) return undefined
+  const postEvent = event.replace('pre-', 'post-')
+  const advice = `Make that a ${event} hook with a lower weight`
+  if (events.includes(postEvent)) return `as a ${postEvent} hook. ${advice}`
+  if (isHook(other) || event === 'pre-delete') return undefined
+  // A Service alone would have no pods.
+  if (other.resource === 'services') return `after the ${event} hooks. Run this hook ${postEvent}`
+  return `after the ${event} hooks. ${advice}, or run this hook ${postEvent} if no pod needs its work`
+}
+
+/**
+ * Names `object`, or a key of it, if the hook needs it and the cluster lacks it.
+ *
+ * @param failedHosts The hosts that the hook has failed to connect to.
+ * @param findLive Returns the cluster's version of `object`.
+ */
+export function describeUnmetNeed(
+  hook: ApiObject,
+  failedHosts: readonly string[],
+  object: ApiObject,
+  findLive: () => ApiObject | undefined,
+): string | undefined {
+  const { kind, metadata } = object
+  const { namespace } = hook.metadata
+  const isInScope = !metadata.namespace || metadata.namespace === namespace
+  const references = listPodReferences(hook).filter(
+    (each) => isInScope && each.kind === kind && each.name === metadata.name,
+  )
+  const isCalled = kind === 'Service' && failedHosts.some((host) => findServiceByHost(host, namespace, [object]))
+  if (references.length === 0 && !isCalled) return undefined
+  const id = getManifestId({ object })
+  const live = findLive()
+  if (live === undefined) return id
+  const requiredKeys = references.flatMap(({ keys, areSubPaths }) => (areSubPaths ? [] : keys))
+  const newKey = requiredKeys.find((key) => getKeys(object).includes(key) && !getKeys(live).includes(key))
+  return newKey && `the key ${newKey} of ${id}`
+}

@@ -1,0 +1,105 @@
+/** Supplies placeholders for the objects that an input needs and lacks, such as the CRD of an operator. */
+
+import { groupBy } from '#actor-model/base/collections'
+import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
+import { findResourceByKind } from '#api/schema/schema'
+import type { JsonObject } from '#base/collections/records'
+import { createPlaceholderCrd } from '#manifests/custom-kinds'
+import { findGeneratedSecret } from '#manifests/generated-secrets'
+import { isHook } from '#manifests/hooks'
+import {
+  findMissingObjects,
+  getPlaceholderReason,
+  listGeneratedSecrets,
+  withPlaceholderClass,
+} from '#manifests/placeholders'
+import type { LocatedManifest } from '#manifests/problems'
+import { formatObjectProblem, getManifestId } from '#manifests/source-position'
+import type { ManifestObject } from '#protocol/kubectl'
+import type { ConfigMap, PersistentVolume } from '#protocol/objects'
+import { hasControllerForCrd } from '#runtime/cluster-state/queries/assumptions'
+import { getObjectCondition } from '#runtime/cluster-state/queries/views'
+import { OPERATOR_ADDRESS } from '#runtime/faults/senders'
+import { findLive, type InstallTarget, isPlaceholder } from './target.ts'
+
+/** The class of a volume that was provisioned by hand is only a name. */
+const isClassOfVolume = ({ reader }: InstallTarget, { object: { kind, metadata } }: ManifestObject) =>
+  kind === 'StorageClass' &&
+  (reader.list('persistentvolumes') as PersistentVolume[]).some(({ spec }) => spec.storageClassName === metadata.name)
+
+/** Returns a CRD for each kind among the manifests that neither they define nor the cluster serves. */
+export function listPlaceholderCrds(cluster: InstallTarget, manifests: readonly ManifestObject[]): ManifestObject[] {
+  const defined = manifests
+    .filter(({ resource }) => resource === CRD_RESOURCE)
+    .map(({ object }) => object.metadata.name)
+  const unserved = manifests.filter(
+    ({ resource, object }) =>
+      !defined.includes(resource) && !findResourceByKind(cluster.reader.profile, object.apiVersion, object.kind),
+  )
+  return groupBy(unserved, ({ resource }) => resource).map((instances) =>
+    createPlaceholderCrd(
+      instances,
+      cluster.reader.find(CRD_RESOURCE, instances[0].resource) as CustomResourceDefinition | undefined,
+    ),
+  )
+}
+
+/** A placeholder never replaces a real object. It extends an earlier placeholder, whose keys pods may still need. */
+export function reconcilePlaceholder(cluster: InstallTarget, manifest: LocatedManifest): LocatedManifest[] {
+  const live = isPlaceholder(manifest) ? findLive(cluster, manifest) : undefined
+  if (live === undefined) return [manifest]
+  if (getPlaceholderReason(live) !== 'assumed') return []
+  if (manifest.resource === CRD_RESOURCE) return [manifest]
+  const { data, stringData } = manifest.object as ConfigMap & { readonly stringData?: object }
+  const { data: liveData = {} } = live as ConfigMap
+  if (Object.keys({ ...data, ...stringData }).every((key) => Object.hasOwn(liveData, key))) return []
+  return [{ ...manifest, object: { ...manifest.object, data: { ...data, ...liveData } } as ConfigMap }]
+}
+
+/** Names each object that the manifests need and that neither they nor the cluster have. */
+export const describeMissingObjects = (cluster: InstallTarget, manifests: readonly LocatedManifest[]): string[] =>
+  findMissingObjects(manifests)
+    .filter(({ placeholder }) => findLive(cluster, placeholder) === undefined && !isClassOfVolume(cluster, placeholder))
+    .map(({ placeholder, neededBy, path }) =>
+      formatObjectProblem(neededBy, `${getManifestId(placeholder)} is not in your manifests`, path),
+    )
+
+/** Returns the objects of `manifests` that are no hooks, after the placeholders that the whole `input` needs. */
+export function addPlaceholders(
+  cluster: InstallTarget,
+  manifests: readonly LocatedManifest[],
+  input: readonly LocatedManifest[],
+  assumeMissing: boolean | readonly ManifestObject[] | undefined,
+): readonly LocatedManifest[] {
+  const assumed = listAssumedObjects(input, assumeMissing).filter((each) => !isClassOfVolume(cluster, each))
+  const placeholders = [...listOperatorStandIns(cluster, input), ...assumed]
+  const wanted = [...placeholders, ...manifests].filter((each) => !isHook(each))
+  return withPlaceholderClass(wanted.flatMap((each) => reconcilePlaceholder(cluster, each)))
+}
+
+function listAssumedObjects(
+  input: readonly LocatedManifest[],
+  assumeMissing: boolean | readonly ManifestObject[] | undefined,
+): readonly ManifestObject[] {
+  if (assumeMissing === true) return findMissingObjects(input).map((each) => each.placeholder)
+  return assumeMissing || []
+}
+
+/** Lists the CRDs and Secrets that operators would supply. On a real cluster, those operators must be installed. */
+function listOperatorStandIns(cluster: InstallTarget, input: readonly LocatedManifest[]): ManifestObject[] {
+  if (cluster.reader.mirror !== undefined) return []
+  return [...listPlaceholderCrds(cluster, input), ...listGeneratedSecrets(input)]
+}
+
+/** Returns the patch of the status that an operator would write, if a placeholder stands in for the object's Secret. */
+export function findStandInStatus(cluster: InstallTarget, manifest: ManifestObject): JsonObject | undefined {
+  const { reader, options } = cluster
+  const secret = findGeneratedSecret(manifest.object)
+  if (secret === undefined || reader.mirror !== undefined) return undefined
+  const hasController = hasControllerForCrd(options.controllers, `CustomResourceDefinition/${manifest.resource}`)
+  if (hasController || cluster.system.internals.externalHandlers.has(OPERATOR_ADDRESS)) return undefined
+  const live = reader.find('secrets', secret.name, manifest.object.metadata.namespace)
+  const isReported = getObjectCondition(findLive(cluster, manifest), secret.condition.type) !== undefined
+  if (getPlaceholderReason(live) !== 'assumed' || isReported) return undefined
+  return { status: { conditions: [{ ...secret.condition, status: 'True' }] } }
+}

@@ -1,0 +1,181 @@
+/** Draws a Kubernetes component or a controller from the table of components and the built-in machines. */
+
+import * as v from 'valibot'
+import type { AnyStateMachine } from 'xstate'
+import { checkArguments } from '#actor-model/options/arguments'
+import { optionsObjectSchema } from '#actor-model/options/schema'
+import { UsageError } from '#actor-model/options/usage-error'
+import { builtInMachines } from '#machines/catalogue'
+import { type Component, type ComponentPart, findComponent, findControllerWorker } from '#machines/components'
+import {
+  type ComponentName,
+  getRole,
+  isBuiltInComponent,
+  resolveComponentName,
+} from '#runtime/cluster-state/names/component-name'
+import {
+  type ComponentBox,
+  type ComponentPicture,
+  layoutComponentFlow,
+  renderComponentSvg,
+  toComponentFigure,
+} from '#runtime/diagrams/component'
+import { DiagramOptionsError } from '#runtime/diagrams/errors'
+import { type DrawStatechartOptions, drawStatechart as drawAnyMachine } from '#runtime/diagrams/statechart/draw'
+import { frameFlow } from '#runtime/diagrams/statechart/flow'
+import { describeStatechart } from '#runtime/diagrams/statechart/model'
+import { TEXT_RENDERERS } from '#runtime/diagrams/statechart/render-text'
+import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
+import { type StatechartView, shorten } from '#runtime/diagrams/statechart/view'
+import { checkDiagramOptions, type Drawing, type PageOptions, renderSlides } from '#runtime/diagrams/steps'
+import {
+  CONTROL_LOOP,
+  CONTROL_LOOP_BOX,
+  createPartBox,
+  toRegionBox,
+} from '#runtime/inspection/pictures/component-boxes'
+import { createGenericMachine, GENERIC_MACHINES } from './generic-machines.ts'
+import { findBuiltInMachine } from './machine-name.ts'
+
+const MAX_NAMES_PER_GROUP = 4
+
+/** A component's picture has boxes in place of states, so any of these options asks for its statechart. */
+const STATECHART_OPTIONS = ['statechart', 'focus', 'depth', 'detail', 'overlay'] as const
+
+type ComponentOptions<Slide = boolean | undefined> = PageOptions<Slide> &
+  Pick<DrawStatechartOptions, 'format' | 'linkTo'>
+
+/**
+ * Draws what a Kubernetes component does: the flow of its main machine, and a box for each of its other machines,
+ * with its purpose and its number. Reflectors, API clients and event recorders are left out. A controller manager
+ * has a box for each group of controllers, unless `linkTo` is given. Mermaid, DOT and PlantUML have only the flow.
+ */
+async function drawComponent<Slide extends boolean | undefined>(
+  component: Component,
+  options: ComponentOptions<Slide>,
+): Promise<Drawing<Slide>> {
+  checkDiagramOptions('machine', 'component', options)
+  const { format = 'svg', slide } = options
+  if (format === 'json') return `${JSON.stringify(component, undefined, 2)}\n` as Drawing<Slide>
+  if (format !== 'svg' && format !== 'html') {
+    const notes = [component.purpose, component.peers].map((text) => ({ text, transitions: [] }))
+    const view = frameFlow({ ...createFlow(component), title: component.name, notes })
+    const text = TEXT_RENDERERS[format]({ ...view, isSlide: slide === true })
+    return (slide ? [text] : text) as Drawing<Slide>
+  }
+  const picture = await createPicture(component, options)
+  if (slide) return renderSlides([toComponentFigure(picture)], options)
+  return renderComponentSvg(picture, options) as Drawing<Slide>
+}
+
+/**
+ * Draws a diagram of a Kubernetes component, a built-in state machine, or your own XState 5 machine. By default, the
+ * result is SVG text.
+ *
+ * If a machine describes its main flow in `meta.slide`, the diagram shows only those main steps. Set `statechart: true`
+ * to see the real states. Your own machine is drawn whole if it has up to 30 states. Larger machines and built-in
+ * machines are drawn as an overview, so use `focus` or `depth` to see more.
+ *
+ * A component such as `'kubelet'` is drawn as the main flow of its main machine, with a box for each of its other
+ * machines. The options `statechart`, `focus`, `depth`, `detail` and `overlay` draw the component's own statechart
+ * instead.
+ *
+ * For a built-in controller, the diagram shows the machine that reconciles one object, so `jobControllerMachine` is
+ * drawn as `jobMachine`. An overlay and the format `'json'` always describe the machine that you passed.
+ *
+ * @param subject A machine, a component such as `'scheduler'` or `'job-controller'`, or any other built-in name that
+ *   `orrery draw` takes, such as the statechart `'pod-worker'`.
+ * @throws {DiagramOptionsError} When the name is unknown, or an option is invalid or does not apply to the format.
+ * @throws {UsageError} When `overlay.activeStates` is a state value that the machine lacks.
+ * @example
+ * const [slide] = await drawStatechart('kubelet', { slide: true })
+ * const svg = await drawStatechart(machine, { focus: 'rolling', theme: 'light' })
+ */
+export async function drawStatechart<Slide extends boolean | undefined = undefined>(
+  subject: AnyStateMachine | ComponentName,
+  options: DrawStatechartOptions<Slide> = {},
+): Promise<Drawing<Slide>> {
+  checkArguments('drawStatechart(subject, options)', arguments, [v.unknown(), optionsObjectSchema])
+  if (typeof subject === 'string') return drawByName(subject, options)
+  if (subject?.root === undefined)
+    throw new DiagramOptionsError(
+      "drawStatechart takes the result of createMachine, or the name of a component such as 'deployment-controller'",
+    )
+  const machine = subject
+  if (options.overlay !== undefined || options.format === 'json') return drawMachine(machine, options)
+  const builtIn = findOriginalMachine(machine)
+  const worker = builtIn && findControllerWorker(builtIn.id)
+  if (worker === undefined || worker === machine.id) return drawMachine(machine, options)
+  return drawMachine(getComponentMachine(worker), options)
+}
+
+function drawByName<Slide extends boolean | undefined>(
+  given: string,
+  options: DrawStatechartOptions<Slide>,
+): Promise<Drawing<Slide>> {
+  // All instances of a component run the same machines.
+  const name = isBuiltInComponent(given) ? getRole(given) : given
+  const component = findComponent(resolveComponentName(name))
+  const needsStatechart = STATECHART_OPTIONS.some((option) => (options[option] ?? false) !== false)
+  if (component !== undefined && !needsStatechart) return drawComponent(component, options)
+  return drawMachine(findMachineToDraw(name), options)
+}
+
+/** The result of `provide` shares the configuration of a built-in machine, whereas a user's own may only share the id. */
+export const findOriginalMachine = (machine: AnyStateMachine) =>
+  builtInMachines.find(({ config }) => config === machine?.config)
+
+/** Draws exactly the given machine. A built-in one is drawn as it is in the statechart reference. */
+export function drawMachine<Slide extends boolean | undefined = undefined>(
+  machine: AnyStateMachine,
+  options: DrawStatechartOptions<Slide>,
+): Promise<Drawing<Slide>> {
+  return drawAnyMachine(machine, options, findOriginalMachine(machine) !== undefined)
+}
+
+/** Returns a machine that the table of components names. */
+export const getComponentMachine = (machineId: string): AnyStateMachine =>
+  builtInMachines.find(({ id }) => id === machineId) as AnyStateMachine
+
+function findMachineToDraw(name: string): AnyStateMachine {
+  const generic = GENERIC_MACHINES.find(({ id }) => id === name)
+  if (generic !== undefined) return createGenericMachine(generic)
+  try {
+    return findBuiltInMachine(name, false).machine
+  } catch (error) {
+    throw error instanceof UsageError ? new DiagramOptionsError(error.message) : error
+  }
+}
+
+function createFlow({ main }: Component): StatechartView {
+  if (main === undefined) return CONTROL_LOOP
+  return createTextSlideView(describeStatechart(getComponentMachine(main.machine)), {})
+}
+
+async function createPicture(component: Component, options: ComponentOptions): Promise<ComponentPicture> {
+  const { name, purpose, peers, main, parts, groups, regions = {} } = component
+  // A link needs a box for each controller, for which a slide has no room.
+  const showsGroups = groups !== undefined && (options.linkTo === undefined || options.slide)
+  const boxes = showsGroups ? listGroupBoxes(component) : parts.map((part) => toBox(component, part, options))
+  const mainBox = main === undefined ? CONTROL_LOOP_BOX : toBox(component, main, options)
+  for (const [path, work] of Object.entries(regions)) boxes.push(toRegionBox(mainBox, path, work))
+  const flow = await layoutComponentFlow(createFlow(component))
+  return { title: name, purpose, peers, boxes, main: { ...mainBox, flow } }
+}
+
+function listGroupBoxes({ groups = {}, parts }: Component): ComponentBox[] {
+  return Object.entries(groups).map(([title, purpose]) => {
+    const names = parts.filter(({ group }) => group === title).map(({ machine }) => machine)
+    return { machine: '', title, purpose, count: '', status: shorten(names, MAX_NAMES_PER_GROUP).join(', ') }
+  })
+}
+
+function toBox(component: Component, part: ComponentPart, { slide, linkTo }: ComponentOptions): ComponentBox {
+  const { machine, worker } = part
+  const status = worker && !slide ? `Runs ${worker.machine}, ${worker.count}` : undefined
+  // Most controllers share the statechart of a work queue, so the worker's says more.
+  const box = { ...createPartBox(component, part), status, href: linkTo?.(worker?.machine ?? machine) }
+  if (component.main !== undefined) return box
+  // Every controller of a manager runs once, so only the numbers of their workers differ.
+  return { ...box, count: '', status: status ?? box.count }
+}

@@ -1,0 +1,656 @@
+/** Observes a cluster, or an actor system without Kubernetes, and produces the chunks of a {@link ClusterTrace}. */
+
+import type { AnyStateMachine, StateValue, StateValueMap } from 'xstate'
+import { EMBEDDED_STEP_EVENT, getAddressHost } from '#actor-model/contract'
+import { checkArguments } from '#actor-model/options/arguments'
+import { callbackSchema, openObject } from '#actor-model/options/schema'
+import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import type { ResourceInfo } from '#api/schema/schema'
+import { deepEqual } from '#base/collections/equality'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { findComponentOfActor } from '#machines/components'
+import type { ContainerContext } from '#machines/container/container-context'
+import type { TxnRequest } from '#protocol/etcd'
+import type { KubectlCommandLine, KubectlInput } from '#protocol/kubectl'
+import type { ApiObject, Event } from '#protocol/objects'
+import type { ActorSystem, EventQueueItem, ExternalOperation, NoteTarget } from '#runtime/actor-system/actor-system'
+import { isXStateSnapshot } from '#runtime/actor-system/engines/xstate/snapshot'
+import { isSendToSpawnedActor, isSpawnedActor } from '#runtime/actor-system/handles/spawned'
+import { Simulation } from '#runtime/actor-system/simulation/simulation'
+import {
+  ACTOR_START_EVENT,
+  type ActorStepSnapshots,
+  type OperationListener,
+  type TraceRecord,
+} from '#runtime/actor-system/trace'
+import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
+import { formatSimulationGapOccurrence } from '#runtime/cluster-state/queries/assumptions'
+import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membership'
+import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
+import { getAnnouncement } from '#runtime/faults/announcement'
+import { RACING_CLIENT } from '#runtime/faults/kinds/races'
+import { getClusterObservers, type Interception } from '#runtime/faults/observers'
+import { FAULT_CLIENT, OPERATOR_ADDRESS, OPERATOR_CONTROLLER } from '#runtime/faults/senders'
+import { listRedactedFields } from '../changes/redacted-fields.ts'
+import { TemplateHistory } from '../changes/rollbacks.ts'
+import { getRedactor, learnCommand, learnNotedSecrets, learnOperation } from '../redaction/cluster-redactor.ts'
+import { omitSecretValues, type SecretRedactor } from '../redaction/redact.ts'
+import { redactChunk } from '../redaction/redact-chunk.ts'
+import { formatCommandError } from '../trace/command-failures.ts'
+import { findAffectedPart, findFailedZone, isRepair, shrinksPool, toOutage } from '../trace/outages.ts'
+import { RequestTracker } from '../trace/program-requests.ts'
+import {
+  ClusterTrace,
+  type RecordedTrace,
+  type TimelineMarker,
+  type TraceChunk,
+  type TracedAction,
+  type TracedActor,
+  type TracedModelStep,
+  type TraceStep,
+  type TraceStepDetails,
+} from '../trace/trace.ts'
+import { diffActorContexts } from './abbreviate.ts'
+import {
+  describeInterception,
+  findConnectionChange,
+  findCrashDetails,
+  findFileEditDetails,
+  findRequestChange,
+  findStatedReason,
+  identifyPod,
+  listActions,
+  listCommandMarkers,
+} from './actions.ts'
+import { listActivities } from './activities.ts'
+import { CauseTracker } from './causes.ts'
+import { createChunkLists } from './chunk-lists.ts'
+import { EtcdMarkerFinder } from './etcd-markers.ts'
+import { FaultPeriodTracker } from './fault-periods.ts'
+import { InstanceMarkerFinder, listDeletedByPool } from './instance-markers.ts'
+import {
+  findHelmCommand,
+  findMessageKind,
+  findRequestOutcome,
+  formatEventType,
+  formatFaultOperation,
+  formatMessageLabel,
+  formatOperation,
+  formatSkip,
+  isBackgroundMessage,
+  isPlanned,
+} from './labels.ts'
+import { ObjectRecorder } from './object-recorder.ts'
+import { ProgramActorRecorder } from './program-actors.ts'
+import { SimulationFaultTracker } from './simulation-faults.ts'
+import { findSlowdownChange, toRequestDetails, toStepDetails } from './step-details.ts'
+import { changesEtcdMembers, mayChangeCloud, readSystemTopology, readTopology } from './topology.ts'
+import { addOpenStreams, endsActor, getComponentName } from './traced-actors.ts'
+import { findTrafficResult } from './traffic-results.ts'
+
+/** The part of a `Cluster` that a recorder reads. */
+export type RecordedCluster = ClusterHosts & { readonly assumptions: readonly SimulatorAssumption[] }
+
+/**
+ * Records what a cluster or a simulation does while `run` executes, for diagrams and reports.
+ *
+ * @example
+ * const trace = recordTrace(cluster, () => {
+ *   cluster.apply(manifests)
+ *   cluster.waitForReady()
+ * })
+ */
+export function recordTrace(source: RecordedCluster | Simulation, run: () => void): RecordedTrace {
+  checkArguments('recordTrace(source, run)', arguments, [openObject({ system: openObject() }), callbackSchema])
+  const recorder = new TraceRecorder(source)
+  try {
+    run()
+    const chunk = recorder.takeChunk()
+    return Object.assign(new ClusterTrace().append(chunk), { chunk })
+  } finally {
+    recorder.stop()
+  }
+}
+
+interface RecorderOptions {
+  /** Whether to record contexts, timers and events other than API requests. Default true. */
+  readonly payloads?: boolean
+  /** For a replay, the redactor of the original run. */
+  readonly redactor?: SecretRedactor | undefined
+}
+
+/** Records a cluster or a simulation from its current state until {@link TraceRecorder.stop}. It does not affect the run. */
+export class TraceRecorder {
+  readonly stop: () => void
+  private readonly system: ActorSystem
+  /** Without a cluster, no name of an event, machine or host has a special meaning. */
+  private readonly cluster: RecordedCluster | undefined
+  private readonly objects: ObjectRecorder | undefined
+  private readonly causes: CauseTracker | undefined
+  private readonly hasPayloads: boolean
+  readonly redactor: SecretRedactor
+  private readonly actors: TracedActor[] = []
+  private readonly actorIds = new Map<string, number>()
+  private readonly running = new Set<string>()
+  private readonly requests = new RequestTracker((address) => this.actors[this.actorIds.get(address) ?? -1]?.process)
+  private readonly programActors: ProgramActorRecorder
+  private readonly templateIds = new Map<string, number>()
+  private readonly transitionIds = new Map<string, Map<object, number>>()
+  private readonly resourceNames = new Set<string>()
+  /** The step of each delivery by its number, and of each fault by the ID of its operation. */
+  private readonly stepsByDelivery = new Map<number, number>()
+  private readonly backgroundSteps: boolean[] = []
+  /** The first step of the script's latest command without an actor, unless Helm's first request never arrived. */
+  private commandStep: number | undefined
+  /** The hosts that a command or the autoscaler is removing. They count as removed, so that no stop looks like a failure. */
+  private readonly leavingHosts = new Set<string>()
+  private readonly instanceMarkers = new InstanceMarkerFinder()
+  private readonly etcdMarkers = new EtcdMarkerFinder()
+  private readonly faultPeriods: FaultPeriodTracker | SimulationFaultTracker
+  private readonly podTemplates = new TemplateHistory()
+  private pending = createChunkLists()
+  /** The unredacted objects before and after each pending update, by the index of its revision. */
+  private readonly pendingUpdates = new Map<number, readonly [ApiObject, ApiObject]>()
+  private readonly assumptions = new Set<string>()
+  private topology: unknown
+  private mayHaveNewTopology = false
+  private notes: unknown
+  private lastAddress = ''
+  private helmStartStep = -1
+  private lastAnnouncement = -1
+  /** The first step of what the fault scheduler is applying, and the actor system's step count at that time. */
+  private faultStart: { readonly step: number; readonly systemSteps: number } | undefined
+
+  constructor(source: RecordedCluster | Simulation, { payloads = true, redactor }: RecorderOptions = {}) {
+    const { system } = source
+    const cluster = source instanceof Simulation ? undefined : source
+    this.hasPayloads = payloads
+    this.system = system
+    this.cluster = cluster
+    this.faultPeriods = cluster ? new FaultPeriodTracker() : new SimulationFaultTracker()
+    this.redactor = redactor ?? getRedactor(cluster)
+    this.objects = cluster && new ObjectRecorder(cluster)
+    this.causes = this.objects && new CauseTracker(this.objects)
+    this.programActors = new ProgramActorRecorder(system, this.redactor, {
+      addStatechart: (statechart) => this.pending.statecharts.push(statechart),
+      addActor: (...actor) => this.describeActor(...actor),
+      addStep: (step, details) => this.addStep(step, payloads ? details : {}),
+      stopActor: (id) => this.pending.stops.push([id, this.stepCount - 1]),
+    })
+    this.recordWrites(0)
+    this.recordTopology(0)
+    for (const [address, { incarnation, snapshot, timers }] of system.internals.actors) {
+      const actor = this.addActor(address, incarnation.logic.id, incarnation.parent ?? '', incarnation.process)
+      this.causes?.addActor(address, incarnation, snapshot.context, this.stepCount)
+      this.addStep(
+        { actor, label: 'already running', states: listActiveStatePaths(snapshot.value) },
+        payloads
+          ? {
+              patches: diffActorContexts(undefined, snapshot.context),
+              timers: timers.map(({ key, due }) => [key, due]),
+            }
+          : {},
+      )
+    }
+    for (const [address, { incarnation, snapshot }] of cluster ? system.internals.actors : []) {
+      if (incarnation.logic.id !== 'container') continue
+      this.addContainer(address, snapshot.context as ContainerContext, 0)
+      this.programActors.addRunningActors(address, snapshot.context as ContainerContext)
+    }
+    this.pending.actors = addOpenStreams(this.pending.actors, system)
+    this.mark('note', 'Trace starts')
+    const stopDeliveries = system.observers.trace.subscribe((record, around) => this.recordDelivery(record, around))
+    const stopOperations = system.observers.operations.subscribe((...args) => this.recordOperation(...args))
+    const stopInterceptions = getClusterObservers(system).interceptions.subscribe((interception) =>
+      this.recordInterception(interception),
+    )
+    // A cluster's clients report their own failed requests, and its lost heartbeats would bury them.
+    const stopUndelivered = cluster
+      ? undefined
+      : system.observers.undelivered.subscribe((...args) => this.recordUndelivered(...args))
+    this.stop = () => {
+      stopUndelivered?.()
+      stopDeliveries()
+      stopOperations()
+      stopInterceptions()
+    }
+  }
+
+  get stepCount(): number {
+    return this.backgroundSteps.length
+  }
+
+  /** Puts a marker on the timeline at the current virtual time. */
+  mark(kind: TimelineMarker['kind'], text: string, verdict?: TimelineMarker['verdict']): void {
+    this.catchUp()
+    this.addMarker({ kind, text, step: this.addStep({ label: kind }), ...(verdict && { verdict }) })
+  }
+
+  /** Records that a step of a model begins now. */
+  addModelStep(modelStep: Omit<TracedModelStep, 'step' | 'startMs'>): void {
+    this.catchUp()
+    this.pending.modelSteps.push({
+      ...modelStep,
+      step: this.addStep({ label: 'model step' }),
+      startMs: this.system.now,
+    })
+  }
+
+  /**
+   * Returns everything recorded since the previous call. It is redacted only now, because a later step can show that a
+   * text is a credential, or the name of an object.
+   */
+  takeChunk(): TraceChunk {
+    return redactChunk(this.takeUnredactedChunk(), this.redactor)
+  }
+
+  /** Like `takeChunk`, for a diagnosis. The caller redacts what it concludes. */
+  takeUnredactedChunk(): TraceChunk {
+    learnNotedSecrets(this.redactor, this.system)
+    this.catchUp()
+    // A simulation has no heartbeats, so its last delivery may be long before its present time.
+    const [lastMs = Infinity] = this.pending.steps.at(-1) ?? []
+    if (this.cluster === undefined && lastMs < this.system.now) this.addStep({ label: 'time passes' })
+    this.recordFaultPeriods(this.stepCount - 1)
+    const { pending } = this
+    this.pending = createChunkLists()
+    // A value may have become known as a credential since it was written.
+    const revisions = pending.revisions.map((revision, i) => {
+      const update = this.pendingUpdates.get(i)
+      const redactedFields = update ? listRedactedFields(...update, this.redactor) : []
+      return redactedFields.length > 0 ? { ...revision, redactedFields } : revision
+    })
+    this.pendingUpdates.clear()
+    const { seed, epochMs } = this.system.options
+    const isCluster = this.cluster !== undefined
+    const defaultNamespace = getDefaultNamespace(this.system)
+    const settings = { seed, epochMs, isCluster, ...(defaultNamespace !== 'default' && { defaultNamespace }) }
+    return { firstStep: this.stepCount - pending.steps.length, ...settings, ...pending, revisions }
+  }
+
+  private recordDelivery(record: TraceRecord, snapshots: ActorStepSnapshots): void {
+    const { after, call = 0, process = record.to, transitions = [], incarnation } = snapshots
+    const { to, from, event, machine } = record
+    this.catchUp()
+    const isStart = event.type === ACTOR_START_EVENT
+    const actor = isStart ? this.addActor(to, machine, from, process) : (this.actorIds.get(to) ?? -1)
+    if (isStart && this.cluster && machine === 'kubectl' && after)
+      learnCommand(this.redactor, (after.context as KubectlInput<KubectlCommandLine>).command)
+    if (isStart && incarnation) this.causes?.addActor(to, incarnation, after?.context, this.stepCount)
+    if (isStart && this.cluster && machine === 'container' && after)
+      this.addContainer(to, after.context as ContainerContext, this.stepCount)
+    const senderStep = this.stepsByDelivery.get(snapshots.operation ?? record.cause) ?? -1
+    const sender = this.actorIds.get(from) ?? -1
+    if (this.cluster && after && event.type === EMBEDDED_STEP_EVENT) {
+      this.programActors.recordStep(record, after.context as ContainerContext, { sender, cause: senderStep })
+      return
+    }
+    const resolved = this.causes?.addDelivery(record, snapshots, this.stepCount, senderStep)
+    const helmCommand = findHelmCommand(record)
+    // Helm is no actor, so nothing else links its later requests to its command.
+    const cause = helmCommand?.isStart === false ? this.helmStartStep : (resolved?.cause ?? senderStep)
+    if (helmCommand?.isStart) this.commandStep = this.stepCount
+    if (helmCommand?.isStart || helmCommand?.undoLine) this.helmStartStep = this.stepCount
+    const isBackground = this.cluster && isBackgroundMessage(event)
+    const details = this.hasPayloads ? toStepDetails(record, snapshots) : toRequestDetails(record)
+    const reason = this.cluster && findStatedReason(record, after?.context)
+    const step = this.addStep(
+      {
+        actor,
+        sender,
+        cause,
+        reason: resolved?.reason,
+        label: this.cluster ? formatMessageLabel(event) : formatEventType(event.type),
+        states: after === undefined ? [] : listStates(after.value),
+        transitions: transitions.flatMap((transition) => this.transitionIds.get(machine)?.get(transition) ?? []),
+        isRequest: call > 0,
+        requestOutcome: this.cluster && findRequestOutcome(event),
+        messageKind: this.cluster && findMessageKind(event),
+        isBackground: isBackground ?? (from !== to && this.backgroundSteps[cause] === true),
+      },
+      {
+        ...details,
+        ...(machine === 'container' && { ...findConnectionChange(snapshots), ...findCrashDetails(record) }),
+        ...(machine === 'container' && findFileEditDetails(record, snapshots)),
+        ...findSlowdownChange(record),
+        ...(machine === 'network-client' && findRequestChange(snapshots)),
+        ...(reason && { reason }),
+        ...(from === OPERATOR_ADDRESS && { client: OPERATOR_CONTROLLER }),
+        ...(helmCommand && { client: 'helm' }),
+        ...((from === FAULT_CLIENT || from === RACING_CLIENT) && { client: 'a fault' }),
+      },
+    )
+    this.stepsByDelivery.set(record.n, step)
+    this.lastAddress = to
+    if (this.objects !== undefined) {
+      for (const action of listActions(record, after?.context, (uid) => this.objects?.findPodKey(uid))) {
+        const faultId = action.type === 'probe' && action.isFailure && this.causes?.findProbeFault(to)
+        this.addAction({ ...action, ...identifyPod(after?.context), step, ...(faultId && { faultId }) })
+      }
+      if (this.hasPayloads) this.recordActivities(record, snapshots, step)
+      this.recordProgramActivity(record, snapshots, step)
+      this.recordTrafficResult(record, snapshots, step)
+      if (machine === 'etcd' && changesEtcdMembers(snapshots)) this.mayHaveNewTopology = true
+      if (mayChangeCloud(record)) this.mayHaveNewTopology = true
+      if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
+      for (const marker of this.etcdMarkers.list(record, after?.context)) this.addMarker({ ...marker, step })
+      for (const host of listDeletedByPool(record)) this.leavingHosts.add(host)
+      for (const marker of this.instanceMarkers.list(record)) this.addMarker({ ...marker, step })
+      for (const marker of listCommandMarkers(record)) this.addMarker({ ...marker, step })
+    }
+    if (isStart && from === '' && isXStateSnapshot(after)) this.recordSpawn(to, step)
+    if (record.crash !== undefined)
+      this.addMarker({ step, kind: 'warning', text: `${to} crashed: ${record.crash.split('\n')[0]}` })
+  }
+
+  private recordSpawn(address: string, step: number): void {
+    this.addMarker({ step, kind: 'actor', text: `spawn ${address}`, address })
+    // In a simulation, the first process of a host creates it.
+    this.recordTopology(step)
+  }
+
+  private recordUndelivered({ from, to, event, cause }: EventQueueItem, outcome: string): void {
+    this.catchUp()
+    const sender = this.actorIds.get(from) ?? -1
+    const label = `${formatEventType(event.type)} (${outcome})`
+    this.addStep({ sender, cause: this.stepsByDelivery.get(cause) ?? -1, label }, { undeliveredTo: to })
+  }
+
+  private recordProgramActivity(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
+    const request = this.requests.find(record, !this.hasPayloads)
+    if (request !== undefined) this.pending.requests.push({ ...request, step })
+    for (const { lane, text } of this.hasPayloads ? [] : this.requests.listOutput(record, snapshots))
+      for (const line of text.match(/.+/g) ?? []) this.pending.logLines.push({ step, lane, text: line })
+  }
+
+  private recordTrafficResult(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
+    const result = findTrafficResult(record, snapshots)
+    if (result === undefined) return
+    const { failure, ...counted } = result
+    this.pending.trafficResults.push({ ...counted, step, ...(failure && this.hasPayloads && { failure }) })
+  }
+
+  private addContainer(address: string, context: ContainerContext, step: number): void {
+    this.requests.addContainer(address, context)
+    const pod = this.objects?.findPodKey(context.podUid)
+    if (pod === undefined || !this.hasPayloads) return
+    const declared = context.dependencies?.declared ?? []
+    const destinations = declared.map(({ destination }) => destination)
+    this.pending.containers.push({ step, pod, name: context.config.metadata.name, destinations })
+  }
+
+  private recordInterception(interception: Interception): void {
+    const { client, faultId, outcome, request, item } = interception
+    const senderStep = this.stepsByDelivery.get(item.cause) ?? -1
+    if (request.type === 'packet') return this.causes?.addFaultyPacket(faultId, senderStep)
+    const action = describeInterception(interception, this.actorIds.get(client) ?? -1)
+    if (action === undefined || this.causes === undefined) return
+    this.catchUp()
+    const cause = this.causes.addInterception(interception, this.stepCount, senderStep)
+    const label = `${outcome} by a fault: ${formatMessageLabel(item.event)}`
+    const step = this.addStep({ cause, label, isBackground: isBackgroundMessage(request) === true })
+    this.addAction({ ...action, step })
+  }
+
+  private addAction(action: TracedAction): void {
+    this.addResource(this.objects?.profile.resources.find(({ name }) => action.key.startsWith(`${name}/`)))
+    this.pending.actions.push(action)
+  }
+
+  private recordActivities(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
+    const { epochMs } = this.system.internals.options
+    for (const activity of listActivities(record, snapshots, (uid) => this.objects?.findPodKey(uid), epochMs))
+      this.pending.activities.push({ ...activity, ...identifyPod(snapshots.after?.context), step })
+  }
+
+  /**
+   * Records what the runtime does not report to observers: applied writes, assumptions and stopped actors.
+   *
+   * @param applied An operation that has been applied but has no step yet. The actors that it has ended are left out.
+   */
+  private catchUp(applied?: ExternalOperation): void {
+    const { actors } = this.system.internals
+    if (this.lastAddress.startsWith('etcd/')) this.recordWrites(this.stepCount - 1)
+    if (this.mayHaveNewTopology) this.recordTopology(this.stepCount - 1)
+    this.mayHaveNewTopology = false
+    if (this.system.notes !== this.notes) this.recordAssumptions()
+    const checkStopped = (address: string): void => {
+      if (actors.has(address) || !this.running.has(address)) return
+      const id = this.actorIds.get(address) ?? -1
+      if (applied !== undefined && endsActor(applied, this.actors[id] as TracedActor)) return
+      this.running.delete(address)
+      this.pending.stops.push([id, this.stepCount - 1])
+      this.causes?.removeActor(address, this.stepCount - 1)
+    }
+    checkStopped(this.lastAddress)
+    if (this.running.size !== actors.size) for (const address of this.running) checkStopped(address)
+    this.programActors.stopEndedActors(this.lastAddress)
+  }
+
+  private recordOperation(...[operation, atMs, { id, isScheduled }]: Parameters<OperationListener>): void {
+    if (this.cluster !== undefined) learnOperation(this.redactor, operation)
+    if (operation.op === 'skip') return this.recordSkip(atMs, operation.toMs)
+    if (operation.op === 'note' && operation.failedCommand !== undefined)
+      return this.recordCommandFailure(operation.failedCommand, operation.text)
+    if (operation.op === 'command') return this.recordCommand(operation.line)
+    if (operation.op === 'note') return this.recordNote(operation.text, operation.target)
+    if (operation.op === 'call' && findHelmCommand(operation)?.isStart) this.commandStep = undefined
+    if (operation.op === 'send' && !isScheduled && isSendToSpawnedActor(this.system, operation))
+      return this.recordSend(operation.event.type, operation.to, id)
+    if (!isScheduled) this.faultStart = undefined
+    const text = formatFaultOperation(operation)
+    // An announced fault takes effect through the messages that the scheduler sends right after the announcement.
+    const isMessage = operation.op === 'send' || (operation.op === 'call' && operation.from === FAULT_CLIENT)
+    const isAnnounced = isScheduled && isMessage && this.lastAnnouncement === this.stepCount - 1
+    if (text !== undefined) this.stepsByDelivery.set(id, this.recordFault(text, operation))
+    else if (isPlanned(operation)) this.stepsByDelivery.set(id, this.recordPlannedOperation(operation, isScheduled))
+    else this.stepsByDelivery.set(id, isAnnounced ? this.lastAnnouncement : -1)
+  }
+
+  private recordSend(type: string, address: string, operationId: number): void {
+    const text = `send ${type} to ${address}`
+    this.catchUp()
+    this.addMarker({ step: this.addStep({ label: text }), kind: 'actor', text, address })
+    this.stepsByDelivery.delete(operationId)
+  }
+
+  private recordNote(text: string, target: NoteTarget): void {
+    this.catchUp()
+    this.addMarker({ step: this.addStep({ label: 'note' }), kind: 'note', text, target })
+  }
+
+  private recordCommand(line: string): void {
+    this.catchUp()
+    this.commandStep = this.addStep({ label: line })
+    this.addMarker({ step: this.commandStep, kind: 'command', text: line })
+  }
+
+  /** @param isOrdered Whether the actor of the latest step has ordered the operation, and not a command. */
+  private recordPlannedOperation(operation: ExternalOperation, isOrdered: boolean): number {
+    const cause = isOrdered ? this.stepsByDelivery.get(this.system.counts.count) : this.commandStep
+    this.catchUp(operation)
+    const outage = toOutage(operation)
+    if (outage?.isOver === false) for (const host of outage.hosts) this.leavingHosts.add(host)
+    const step = this.addStep({ label: formatOperation(operation) ?? '', cause: cause ?? -1 })
+    // The new host's instance is created by the message that follows.
+    if (isOrdered) this.lastAnnouncement = step
+    this.recordTopology(step)
+    this.catchUp()
+    return step
+  }
+
+  private recordCommandFailure(line: string, error: string): void {
+    const [program = ''] = line.split(' ')
+    this.catchUp()
+    const cause = this.commandStep
+    const step = this.addStep({ label: 'warning' })
+    this.addMarker({
+      step,
+      kind: 'warning',
+      text: formatCommandError(program, error),
+      ...(cause !== undefined && { cause }),
+    })
+  }
+
+  private recordSkip(atMs: number, toMs: number): void {
+    this.catchUp()
+    const step = this.addStep({ atMs, label: 'skip', isBackground: true })
+    this.addMarker({ step, kind: 'skip', text: formatSkip(toMs - atMs), toMs })
+  }
+
+  private recordFault(text: string, operation: ExternalOperation): number {
+    this.catchUp(operation)
+    const step = this.addStep({ label: text })
+    this.causes?.absences.addFault(operation, step)
+    if (operation.op === 'restoreDisks' && this.objects) this.objects.restoreStep = step
+    if (['fault', 'fillDisk', 'freeDisk'].includes(operation.op)) this.lastAnnouncement = step
+    const { faultId, isEnd } = (operation.op === 'fault' && getAnnouncement(operation.event)) || {}
+    const outage = toOutage(operation)
+    const affected = findAffectedPart(operation)
+    const isScaleDown = shrinksPool(operation)
+    if (isScaleDown) for (const host of outage?.hosts ?? []) this.leavingHosts.add(host)
+    const systemSteps = this.system.counts.steps
+    if (this.faultStart?.systemSteps !== systemSteps) this.faultStart = { step, systemSteps }
+    this.addMarker({
+      step,
+      kind: 'fault',
+      text,
+      ...(this.faultStart.step < step && { partOf: this.faultStart.step }),
+      ...findFailedZone(operation),
+      ...(affected && { affected }),
+      ...(isRepair(operation, this.system.options.diskMs) && { endsFault: true }),
+      ...(outage && { outage }),
+      ...(isScaleDown && { isScaleDown }),
+      ...(faultId && (isEnd ? { endedFaultId: faultId } : { faultId })),
+    })
+    this.recordTopology(step)
+    this.catchUp()
+    return step
+  }
+
+  private recordFaultPeriods(step: number): void {
+    for (const change of this.faultPeriods.takeChanges(this.system, step)) this.pending.faults.push(change)
+  }
+
+  private recordAssumptions(): void {
+    this.notes = this.system.notes
+    for (const assumption of this.cluster?.assumptions ?? []) {
+      const text = `${formatSimulationGapOccurrence(assumption)}: ${assumption.assumed}`
+      if (!this.assumptions.has(text)) this.addMarker({ step: this.stepCount - 1, kind: 'assumption', text })
+      this.assumptions.add(text)
+    }
+  }
+
+  private recordWrites(step: number): void {
+    if (this.objects === undefined) return
+    for (const { resource, object, previous, ...revision } of this.objects.takeWrites()) {
+      if (object !== undefined) this.redactor.learnObject(object)
+      this.addResource(resource)
+      const isUpdate = previous !== undefined && object !== undefined
+      if (isUpdate) this.pendingUpdates.set(this.pending.revisions.length, [previous, object])
+      const restoresTemplate = isUpdate && this.podTemplates.addUpdate(previous, object)
+      this.pending.revisions.push({
+        ...revision,
+        step,
+        ...(object && { json: JSON.stringify(omitSecretValues(object)) }),
+        ...(restoresTemplate && { restoresTemplate }),
+      })
+      if (resource.name !== 'events' || object === undefined || step === 0 || revision.isRestored) continue
+      const { type, involvedObject, reason, message } = object as Event
+      const text = `${involvedObject?.kind} ${involvedObject?.name}: ${reason}: ${message}`
+      this.addMarker({ step, kind: type === 'Warning' ? 'warning' : 'event', text, cause: revision.cause })
+    }
+  }
+
+  private recordTopology(step: number): void {
+    const topology = this.cluster ? readTopology(this.cluster, this.leavingHosts) : readSystemTopology(this.system)
+    if (deepEqual(topology, this.topology)) return
+    this.topology = topology
+    this.pending.topologies.push({ step, ...topology })
+  }
+
+  private addResource(resource: ResourceInfo | undefined): void {
+    if (resource === undefined || this.resourceNames.has(resource.name)) return
+    this.resourceNames.add(resource.name)
+    // No view needs the schemas, and that of a CRD is circular, which JSON cannot hold.
+    const { storageSchema, ...description } = resource
+    this.pending.resources.push({ ...description, schema: {} })
+  }
+
+  private describeActor(address: string, machine: string, parentAddress: string, process: string): number {
+    const parent = this.actorIds.get(parentAddress) ?? -1
+    const runtime = machine === 'pod-sandbox' ? this.cluster?.options.runtime : undefined
+    const component = this.cluster ? (runtime ?? getComponentName(address, process, this.actors[parent])) : address
+    const actor = {
+      address,
+      machine,
+      host: getAddressHost(address),
+      process,
+      component,
+      parent,
+      firstStep: this.stepCount,
+      ...(this.cluster && isSpawnedActor(this.system, process) && { isSpawned: true as const }),
+    }
+    const id = this.actors.push(actor) - 1
+    this.pending.actors.push(actor)
+    return id
+  }
+
+  /** Adds an actor of the actor system, which `catchUp` then watches. */
+  private addActor(address: string, machine: string, parentAddress: string, process: string): number {
+    const id = this.describeActor(address, machine, parentAddress, process)
+    this.actorIds.set(address, id)
+    this.running.add(address)
+    this.addStatechart(machine)
+    // A component's picture shows its main flow and opens its parts, even if none of them runs during the trace.
+    const component = this.hasPayloads && address === process ? findComponentOfActor(process) : undefined
+    if (component?.main) for (const part of [component.main, ...component.parts]) this.addStatechart(part.machine)
+    for (const { worker } of component?.parts ?? []) if (worker) this.addStatechart(worker.machine)
+    return id
+  }
+
+  private addStatechart(machine: string): void {
+    const definition = this.system.machine(machine)
+    if (definition === undefined || this.transitionIds.has(machine)) return
+    const { statechart, transitionIds } = describeMachine(definition)
+    this.transitionIds.set(machine, transitionIds)
+    this.pending.statecharts.push({ ...statechart, id: machine })
+  }
+
+  private addStep(step: Partial<TraceStep>, details: TraceStepDetails = {}): number {
+    const { atMs = this.system.now, actor = -1, sender = -1, cause = -1, reason, requestOutcome, messageKind } = step
+    const { label = '', states = [], transitions = [], isRequest = false, isBackground = false } = step
+    const key = `${label}\n${states}\n${transitions}\n${isRequest}\n${isBackground}\n${reason}\n${requestOutcome}\n${messageKind}`
+    let templateId = this.templateIds.get(key)
+    if (templateId === undefined) {
+      templateId = this.templateIds.size
+      this.templateIds.set(key, templateId)
+      const optional = {
+        ...(reason && { reason }),
+        ...(requestOutcome && { requestOutcome }),
+        ...(messageKind && { messageKind }),
+      }
+      this.pending.templates.push({ label, states, transitions, isRequest, isBackground, ...optional })
+    }
+    this.recordFaultPeriods(this.stepCount)
+    this.pending.steps.push([atMs, actor, sender, cause < 0 ? 0 : this.stepCount - cause, templateId])
+    this.pending.details.push(JSON.stringify(details))
+    return this.backgroundSteps.push(isBackground) - 1
+  }
+
+  private addMarker(marker: TimelineMarker): void {
+    if (marker.outage?.kind === 'alarm') this.causes?.absences.setEtcdAlarm(!marker.outage.isOver, marker.step)
+    this.pending.markers.push(marker)
+  }
+}
+
+/** Each failure is explained from a trace of its own, and traces share most of their machines. */
+const describeMachine = memoizeByIdentity((machine: AnyStateMachine) => ({
+  statechart: describeStatechart(machine),
+  transitionIds: new Map<object, number>(listTransitionDefinitions(machine).map((transition, i) => [transition, i])),
+}))
+
+/** All snapshots of a compiled machine in the same states share their value. */
+const listNestedStates = memoizeByIdentity((value: StateValueMap) => listActiveStatePaths(value))
+const listStates = (value: StateValue): readonly string[] =>
+  typeof value === 'string' ? listActiveStatePaths(value) : listNestedStates(value)

@@ -1,0 +1,92 @@
+/** Finds the redactor for what is said about a cluster. See docs/decisions/0056-each-test-has-one-redactor.md. */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
+import { deriveRandom, type Effect } from '#actor-model/contract'
+import type { MvccStore } from '#machines/control-plane/etcd/mvcc/store'
+import { getLatestKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
+import { listBodySecrets, listSecretSuffixes, listSentSecrets } from '#machines/kubectl/secret-data'
+import type { ApiRequest } from '#protocol/api'
+import type { KubectlCommand, KubectlInput } from '#protocol/kubectl'
+import type { ApiObject } from '#protocol/objects'
+import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
+import { findLatestEtcdStore } from '#runtime/cluster-state/queries/objects'
+import { listCurrentEtcdMembers } from '#runtime/cluster-state/topology/control-planes'
+import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membership'
+import { findTestRedactor, SecretRedactor, type SecretValues } from './redact.ts'
+
+/** What a redactor has already read. Forks share most of it. */
+interface Progress {
+  keys: MvccStore['keys']
+  readonly operations: WeakSet<ExternalOperation>
+}
+
+const redactorsBySystem = new WeakMap<ActorSystem, SecretRedactor>()
+const progressByRedactor = new WeakMap<SecretRedactor, Progress>()
+
+/**
+ * Returns the redactor of the running test. Where no runner of ours says when a test begins, each cluster counts as one.
+ *
+ * @param cluster The redactor learns what it stores and what it has been sent, which may precede the test.
+ */
+export function getRedactor(cluster?: ClusterHosts): SecretRedactor {
+  const ofTest = findTestRedactor()
+  if (cluster === undefined) return ofTest ?? new SecretRedactor()
+  const redactor = ofTest ?? redactorsBySystem.get(cluster.system) ?? new SecretRedactor()
+  if (ofTest === undefined) redactorsBySystem.set(cluster.system, redactor)
+  learnCluster(redactor, cluster)
+  return redactor
+}
+
+export function learnCluster(redactor: SecretRedactor, { system, options }: ClusterHosts): void {
+  const progress: Progress = progressByRedactor.get(redactor) ?? { keys: SortedMap.of(), operations: new WeakSet() }
+  progressByRedactor.set(redactor, progress)
+  const keys = findLatestEtcdStore(system, listCurrentEtcdMembers(system, options))?.keys ?? progress.keys
+  keys.differences(progress.keys, (_, history) => {
+    const value = history && getLatestKeyVersion(history).value
+    if (value) redactor.learnObject(value as ApiObject)
+  })
+  progress.keys = keys
+  learnNotedSecrets(redactor, system)
+  for (const { operation } of system.hasRecording ? system.recordedOperations : []) {
+    if (!progress.operations.has(operation)) learnOperation(redactor, operation)
+    progress.operations.add(operation)
+  }
+}
+
+/** Learns what a script sends, which may never be stored. A recording has these operations too. */
+export function learnOperation(redactor: SecretRedactor, operation: ExternalOperation): void {
+  if (operation.op === 'spawn' && ['kubectl', 'kubectl-apply'].includes(operation.machine))
+    learnCommand(redactor, (operation.input as KubectlInput).command)
+  if (operation.op === 'call' && operation.event.type === 'api.request')
+    for (const secret of listRequestSecrets(operation.event as ApiRequest)) redactor.learnObject(secret)
+}
+
+const SECRET_TOPIC = 'actor-secret'
+
+/** Keeps a Secret that a user's actor has sent or seen. The actor may quote it although it is rejected or deleted. */
+export function noteSecret(secret: ApiObject): Effect {
+  const { data, stringData } = secret as SecretValues
+  const key = String(deriveRandom(0, JSON.stringify([data, stringData])))
+  return { do: 'note', topic: SECRET_TOPIC, key, value: secret }
+}
+
+export function learnNotedSecrets(redactor: SecretRedactor, { notes }: ActorSystem): void {
+  for (const secret of notes.get(SECRET_TOPIC)?.values() ?? []) redactor.learnObject(secret as ApiObject)
+}
+
+/** Learns the values that a command gives to a Secret, which an error or a dry run may print. */
+export function learnCommand(redactor: SecretRedactor, command: KubectlCommand): void {
+  const secrets = listSentSecrets(command)
+  for (const secret of secrets) redactor.learnObject(secret)
+  if (command.command === 'apply') for (const { object } of command.objects) redactor.learnNames(object)
+  if (command.command !== 'line') return
+  // The value of a pair has already been judged by its key, which says whether it is a port.
+  const values = secrets.flatMap((secret) => Object.values((secret as SecretValues).stringData ?? {}))
+  for (const text of listSecretSuffixes(command)) if (!values.includes(text)) redactor.addValue(text)
+}
+
+/** Returns the Secret data and the credentials of Helm in a request, as Secrets without names. */
+export function listRequestSecrets({ resource, verb, body, helmCommand }: ApiRequest): ApiObject[] {
+  const sendsSecret = resource === 'secrets' && !verb.startsWith('delete')
+  return [...(sendsSecret ? listBodySecrets(body) : []), ...listBodySecrets(helmCommand?.secretValues)]
+}

@@ -1,0 +1,387 @@
+/** Keeps Secret values and tokens out of traces and other output, which people share. */
+import { base64 } from '@scure/base'
+import { tryCall } from '#actor-model/base/try-call'
+import { isRecord } from '#base/collections/records'
+import { MIN_INDEXED_LENGTH, SubstringIndex, type TextRange } from '#base/collections/substring-index'
+import { encodeBase64 } from '#base/encoding/base64'
+import type { ApiObject } from '#protocol/objects'
+import { listInlineCredentials, listJsonCredentials } from './credential-values.ts'
+import { listEmbeddedBase64, listEncodings, listHostForms } from './encodings.ts'
+import { findSettingValues, formatSetting, isOrdinaryWord, isPortSetting } from './ordinary-settings.ts'
+import { isApplication, listPublicNames } from './public-names.ts'
+import { trackUserFields } from './user-fields.ts'
+
+export const REDACTED = '<redacted>'
+
+/** Tools such as kubectl and kapp copy a whole Secret into an annotation, so only these annotations are kept. */
+const PUBLIC_ANNOTATION = /^(kubernetes\.io\/service-account\.|meta\.helm\.sh\/)/
+const OBJECT_REFERENCE = /^<[A-Z]\w* [\w./:-]+( @\d+)?>$/
+/** An explanation may have shortened a token or a URL before it is redacted. */
+const JSON_WEB_TOKEN = /(?<![\w-])eyJ[\w-]+\.[\w-]+(?:\.[\w-]*|(?=…))/g
+/** The value of a Helm release's Secret: a gzip stream in base64, which the API encodes once more. */
+const HELM_RELEASE = /(?:H4sIA|SDRzSU)[A-Za-z\d+/]{20,}={0,2}/g
+/** The password in a URL, unless it is a variable, a template, or a port. */
+const URL_PASSWORD =
+  /(:\/\/[^\s/:@"]*:)(?!\$[({]|\$[A-Z_]+@|\{\{|\d{1,5}(?:[?;]\w+=|[,):]*…))(?:[^\s/"]+(?=@(?!sha256:))|[^\s/"@]+(?=…))/g
+/** A password among the parameters of a URL, as JDBC has it. */
+const URL_PARAMETER = /([?&;]password=)(?![$<{])[^\s&;"'\\]+/g
+const CREDENTIAL_FORMS = [JSON_WEB_TOKEN, HELM_RELEASE, URL_PASSWORD, URL_PARAMETER]
+/** A text without any of these has none of the forms above. */
+const CREDENTIAL_HINT = /eyJ|H4sIA|SDRzSU|:\/\/[^\s/"]*[@…]|password=/
+/** Shorter values occur in too much unrelated text to be searched for. */
+const MIN_SEARCHED_LENGTH = MIN_INDEXED_LENGTH
+/** The simulator prints these values itself, as flags and statuses. Hiding one would only show that a Secret has it. */
+const LITERAL = /^(true|false|null|undefined)$/i
+/** Names that the simulator prints in any cluster. It fills the Secrets that it assumes with `placeholder`, and says so. */
+const BUILT_IN_NAMES = ['placeholder', 'default', 'Pending', 'Running', 'Succeeded', 'Failed', 'Unknown']
+/** Where Chai, vitest, node:assert, `util.inspect` or `JSON.parse` has shortened a string. The last two quote the rest. */
+const ELLIPSIS = /…|['"`]\.{3}(?= \d+ more character| is not valid JSON)|(?<=, )\.{3}"|\.{3}/g
+/** Beside an ellipsis, a part from the middle or the end of a value must have this length, or it is a coincidence. */
+const MIN_FRAGMENT_LENGTH = 8
+/** A value such as `test` is not searched for inside longer words, such as `latest`. */
+const SHORT_WORD = /^[a-z]{1,7}$/
+/** A line such as `spec:` in a file that is kept in a Secret. */
+const YAML_SECTION = /^[a-zA-Z]+:$/
+const NAMESPACE_NAME = /^[a-z\d-]{1,63}$/
+/** The inspector finds objects and their states by these fields, so an identifier in one of them stays intact. */
+const IDENTIFYING_FIELDS: ReadonlySet<string> = new Set([
+  'name',
+  'namespace',
+  'generateName',
+  'nodeName',
+  'image',
+  'kind',
+  'uid',
+  'phase',
+  'status',
+  'type',
+  'reason',
+])
+const IDENTIFIER = /^[\w.:/-]+(@sha256:\w+)?$/
+
+/** Under such a key, even a single word is a host name. */
+const HOST_KEY = /host(name)?$/i
+/** A key such as `password:abc` is a pair with the wrong separator. The API server quotes it as an invalid key. */
+const VALUE_IN_KEY = /(?<=[:=\s]).+/s
+
+/** What a redactor knows, in a form that can be sent to another thread. */
+export interface RedactorState {
+  readonly secrets: readonly string[]
+  readonly names: readonly string[]
+  readonly settings: readonly string[]
+}
+
+let source = (): SecretRedactor | undefined => undefined
+
+/** Only Node.js can follow a test across an `await`, so the output filter says which test is running. */
+export function setTestRedactorSource(find: typeof source): void {
+  source = find
+}
+
+/** Returns the redactor of the running test or command, if there is one. */
+export const findTestRedactor = (): SecretRedactor | undefined => source()
+
+export class SecretRedactor {
+  private readonly values = new SubstringIndex()
+  /** The values, in base64, whose encodings are all known. */
+  private readonly learned = new Set<string>()
+  /** The entries of Secrets, as `key=value`, whose values are hidden only beside their keys. */
+  private readonly settings: Set<string>
+  private readonly publicNames = new SubstringIndex()
+  /** The names of workloads and accounts. A value that is a part of one becomes a public name itself. */
+  private readonly applicationNames: Set<string>
+  /** The values that may have been shortened, by the text around the ellipsis. A trace repeats the same few. */
+  private readonly fragmentCandidates = new Map<string, readonly string[]>()
+
+  /** @param parent The new redactor starts with a copy of what this one knows. */
+  constructor(parent?: SecretRedactor) {
+    this.applicationNames = new Set(parent?.applicationNames)
+    this.settings = new Set(parent?.settings)
+    for (const name of parent?.publicNames.all ?? [...BUILT_IN_NAMES, REDACTED]) this.addPublicName(name)
+    for (const value of parent?.values.all ?? []) this.addValue(value)
+  }
+
+  /** The values, and the public names that contain one. */
+  get state(): RedactorState {
+    const names = [...this.publicNames.all].filter((name) => this.values.find(name).length > 0)
+    return { secrets: [...this.values.all], names, settings: [...this.settings] }
+  }
+
+  merge({ secrets, names, settings }: RedactorState): void {
+    for (const secret of secrets) this.addValue(secret)
+    for (const name of names) this.addPublicName(name)
+    for (const setting of settings) this.settings.add(setting)
+  }
+
+  addValue(value: string): void {
+    if (LITERAL.test(value) || isOrdinaryWord(value)) return
+    this.values.add(value)
+    if (this.isPartOfApplicationName(value)) this.addPublicName(value)
+    this.fragmentCandidates.clear()
+  }
+
+  /** Exempts a name from {@link redactText}. Redacting a StatefulSet `postgres` would only reveal the value. */
+  addPublicName(name: string): void {
+    this.publicNames.add(name)
+  }
+
+  learnNames(object: ApiObject): void {
+    for (const name of listPublicNames(object)) this.addPublicName(name)
+    if (!isApplication(object)) return
+    const { name } = object.metadata
+    this.applicationNames.add(name)
+    for (const { start, end } of this.values.find(name)) this.addPublicName(name.slice(start, end))
+  }
+
+  private isPartOfApplicationName(text: string): boolean {
+    for (const name of this.applicationNames) if (name.includes(text)) return true
+    return false
+  }
+
+  /** Remembers an object's names, the values of a Secret, and the credentials among an object's Helm values. */
+  learnObject(object: ApiObject): void {
+    this.learnNames(object)
+    for (const value of listInlineCredentials(object)) this.learnValue(value)
+    if (object.kind !== 'Secret') return
+    const { data, stringData } = object as SecretValues
+    for (const key of Object.keys({ ...data, ...stringData })) this.addValue(VALUE_IN_KEY.exec(key)?.[0].trim() ?? '')
+    for (const [key, encoded] of Object.entries(data ?? {}))
+      if (!isHelmRelease(key, encoded)) this.learnEntry(key, decodeText(String(encoded)), String(encoded))
+    for (const [key, text] of Object.entries(stringData ?? {})) this.learnEntry(key, String(text))
+  }
+
+  private learnEntry(key: string, text: string, encoded = encodeBase64(text)): void {
+    const value = text.trim()
+    if (isPublicEntry(key, value)) return
+    const isPort = isPortSetting(key, value)
+    if (isPort || isOrdinaryWord(value)) this.settings.add(formatSetting(key, value))
+    if (HOST_KEY.test(key)) this.addValue(value.toLowerCase())
+    // A port does not become a public name, because another key may have the same digits as a PIN.
+    if (isPort) this.addValue(encoded)
+    else this.learnValue(text, encoded)
+  }
+
+  /** Remembers a value in the encodings in which it may be printed. */
+  learnValue(text: string, encoded = encodeBase64(text)): void {
+    if (this.learned.has(encoded)) return
+    this.learned.add(encoded)
+    this.addValue(encoded)
+    // A program parses a URL or a document, and may print the credential alone.
+    for (const part of [text, ...listUrlPasswords(text), ...listJsonCredentials(text)]) this.addEncodings(part)
+  }
+
+  private addEncodings(text: string): void {
+    const lines = text.split('\n').map((each) => each.trim())
+    // A shell collapses the whitespace in an unquoted `$VALUE`.
+    const collapsed = [...lines, text.trim()].map((each) => each.replaceAll(/[ \t\n]+/g, ' '))
+    for (const line of new Set([...lines, ...collapsed])) {
+      if (line.length < MIN_SEARCHED_LENGTH || (line !== text.trim() && YAML_SECTION.test(line))) continue
+      for (const form of [...listEncodings(line), ...listHostForms(line)]) this.addValue(form)
+    }
+    if (!text.trim().includes('\n')) for (const form of listEmbeddedBase64(text.trim())) this.addValue(form)
+  }
+
+  readonly redactText = (text: string): string => hideRanges(text, this.findSecrets(text))
+
+  /** Returns the parts of a text that must be hidden, in no particular order. */
+  findSecrets(text: string): TextRange[] {
+    return [
+      ...this.findValues(text),
+      ...this.findFragments(text),
+      ...findSettingValues(text, this.settings),
+      ...findCredentialsByForm(text),
+    ]
+  }
+
+  /** A value that reaches beyond a name, such as a URL with the name of a Service in it, is hidden as a whole. */
+  private findValues(text: string): TextRange[] {
+    const values = this.values.find(text).filter((range) => !isInsideWord(text, range))
+    if (values.length === 0) return values
+    const nameEnds = new Uint32Array(text.length)
+    for (const name of this.publicNames.find(text)) {
+      if (isInsideWord(text, name)) continue
+      for (let i = name.start; i < name.end; i++) nameEnds[i] = Math.max(nameEnds[i] ?? 0, name.end)
+    }
+    return values.filter(({ start, end }) => end > (nameEnds[start] ?? 0))
+  }
+
+  /** Finds what remains of the values that were shortened, which no search for a whole value would match. */
+  private findFragments(text: string): TextRange[] {
+    const hasEllipsis = text.includes('…') || text.includes('...')
+    if (!hasEllipsis || this.values.all.size === 0) return []
+    const fragments = [...text.matchAll(ELLIPSIS)].flatMap(({ 0: ellipsis, index }) => {
+      const end = index + ellipsis.length
+      const before = text.slice(Math.max(0, index - MIN_SEARCHED_LENGTH), index)
+      const after = text.slice(end, end + MIN_SEARCHED_LENGTH)
+      return this.listFragmentCandidates(before, after)
+        .filter((value) => !this.publicNames.all.has(value))
+        .flatMap((value) => [...findFragmentsBefore(text, index, value), ...findFragmentsAfter(text, end, value)])
+    })
+    return fragments.filter(({ start, end }) => {
+      const fragment = text.slice(start, end)
+      if (fragment.length < MIN_SEARCHED_LENGTH) return true
+      return !this.publicNames.all.has(fragment) && !this.isPartOfApplicationName(fragment)
+    })
+  }
+
+  /** This only saves time. A fragment of fewer than four characters counts only after a quote. */
+  private listFragmentCandidates(before: string, after: string): readonly string[] {
+    const key = `${before}…${after}`
+    const parts = [before, after].filter((part) => part.length === MIN_SEARCHED_LENGTH)
+    const mayMatch = (value: string): boolean => before.includes("'") || parts.some((part) => value.includes(part))
+    const candidates = this.fragmentCandidates.get(key) ?? [...this.values.all].filter(mayMatch)
+    this.fragmentCandidates.set(key, candidates)
+    return candidates
+  }
+
+  /** Redacts a string of JSON data. Its key counts too, because a Secret's ordinary settings are hidden beside theirs. */
+  redactField(key: string, text: string): string {
+    const isSetting = this.settings.size > 0 && this.settings.has(formatSetting(key, text.trim()))
+    return isSetting ? REDACTED : this.redactText(text)
+  }
+
+  /**
+   * Redacts the strings in a JSON document.
+   *
+   * @param keptFields An identifier under one of these keys stays intact, unless a user has chosen the key.
+   */
+  redactJson(json: string, keptFields = IDENTIFYING_FIELDS): string {
+    if (this.values.all.size === 0 && !CREDENTIAL_HINT.test(json)) return json
+    // Escapes can hide a match in the serialized form.
+    if (!json.includes('\\') && this.findSecrets(json).length === 0) return json
+    const replacer = trackUserFields((key, item, isUserField) => {
+      if (Array.isArray(item)) return item.map((each) => this.redactItemName(each))
+      if (typeof item !== 'string' || OBJECT_REFERENCE.test(item)) return item
+      const isKept = !isUserField && keptFields.has(key) && IDENTIFIER.test(item)
+      return isKept ? item : this.redactField(key, item)
+    })
+    return JSON.stringify(JSON.parse(json), replacer)
+  }
+
+  /** The name of a list's item appears in field paths. The inspector needs only those of objects and containers. */
+  private redactItemName(item: unknown): unknown {
+    if (!isRecord(item) || typeof item['name'] !== 'string') return item
+    const isObjectOrContainer = 'kind' in item || 'image' in item
+    return isObjectOrContainer ? item : { ...item, name: this.redactText(item['name']) }
+  }
+
+  /** Redacts JSON data whose shape the user has chosen. No field is exempt, and keys and numbers are searched too. */
+  redactRecord(record: Readonly<Record<string, unknown>>): Record<string, unknown> {
+    const entries = Object.entries(record).map(([key, value]) => [
+      this.redactText(key),
+      this.redactUserData(value, key),
+    ])
+    return Object.fromEntries(entries)
+  }
+
+  /** Like {@link redactRecord}, for JSON data of any type. */
+  redactUserData(value: unknown, key = ''): unknown {
+    if (Array.isArray(value)) return value.map((item) => this.redactUserData(item))
+    if (isRecord(value)) return this.redactRecord(value)
+    if (typeof value === 'string') return this.redactField(key, value)
+    const redacted = this.redactText(String(value))
+    return redacted === String(value) ? value : redacted
+  }
+
+  /** Redacts the strings in JSON data. */
+  redactData<T>(data: T): T {
+    if (data === undefined) return data
+    const json = JSON.stringify(data)
+    const redacted = this.redactJson(json)
+    return redacted === json ? data : JSON.parse(redacted)
+  }
+}
+
+/** Returns a Secret without its values, however short they are. Other objects pass through. */
+export function omitSecretValues(object: ApiObject): ApiObject {
+  if (object.kind !== 'Secret') return object
+  const { data = {}, stringData } = object as SecretValues
+  const redactValues = (values: object | null) =>
+    Object.fromEntries(Object.keys(values ?? {}).map((key) => [key, REDACTED]))
+  const annotations = Object.entries(object.metadata.annotations ?? {}).map(([key, value]) => [
+    key,
+    PUBLIC_ANNOTATION.test(key) ? value : REDACTED,
+  ])
+  return {
+    ...object,
+    metadata: { ...object.metadata, ...(annotations.length > 0 && { annotations: Object.fromEntries(annotations) }) },
+    data: redactValues(data),
+    ...(stringData !== undefined && { stringData: redactValues(stringData) }),
+  } as ApiObject
+}
+
+export type SecretValues = Partial<Record<'data' | 'stringData', Readonly<Record<string, unknown>>>>
+
+/** A ServiceAccount token Secret has these entries. */
+const isPublicEntry = (key: string, value: string): boolean =>
+  key === 'ca.crt' || (key === 'namespace' && NAMESPACE_NAME.test(value))
+
+/** Each write of a release has a new value of up to a megabyte, so it is recognized by its form instead of being kept. */
+const isHelmRelease = (key: string, encoded: unknown): boolean =>
+  key === 'release' && String(encoded).replace(HELM_RELEASE, '') === ''
+
+/** Lists the passwords of the URLs in a text, as they are written and decoded. */
+function listUrlPasswords(text: string): string[] {
+  return findCredentialsByForm(text, [URL_PASSWORD, URL_PARAMETER]).flatMap(({ start, end }) => {
+    const password = text.slice(start, end)
+    // Decoding fails if the password has a percent sign that starts no escape.
+    return tryCall(() => [password, decodeURIComponent(password)]) ?? [password]
+  })
+}
+
+function isInsideWord(text: string, { start, end }: TextRange): boolean {
+  const neighbours = `${text[start - 1] ?? ''}${text[end] ?? ''}`
+  return SHORT_WORD.test(text.slice(start, end)) && /[a-z]/i.test(neighbours)
+}
+
+function findCredentialsByForm(text: string, forms = CREDENTIAL_FORMS): TextRange[] {
+  if (!CREDENTIAL_HINT.test(text)) return []
+  return forms
+    .flatMap((form) => [...text.matchAll(form)])
+    .map(({ 0: match, 1: kept = '', index }) => ({ start: index + kept.length, end: index + match.length }))
+}
+
+/** Ranges that touch or overlap are hidden as one. */
+function hideRanges(text: string, ranges: TextRange[]): string {
+  let result = ''
+  let position = 0
+  for (const { start, end } of ranges.sort((a, b) => a.start - b.start)) {
+    if (start > position || result === '') result += text.slice(position, start) + REDACTED
+    position = Math.max(position, end)
+  }
+  return result + text.slice(position)
+}
+
+/** Finds the parts of `value` that end at `end`. */
+function* findFragmentsBefore(text: string, end: number, value: string): Generator<TextRange> {
+  for (const last of findOccurrences(value, text[end - 1])) {
+    let length = 1
+    while (length <= last && value[last - length] === text[end - 1 - length]) length++
+    const start = end - length
+    const isPrefix = length === last + 1
+    // Chai leaves as little as one character of a string in an array or object.
+    const isWholeString = text[start - 1] === "'" && text[end] === '…'
+    if (length >= MIN_FRAGMENT_LENGTH || (isPrefix && (length >= MIN_SEARCHED_LENGTH || isWholeString)))
+      yield { start, end }
+  }
+}
+
+/** Finds the parts of `value` that begin at `start`. */
+function* findFragmentsAfter(text: string, start: number, value: string): Generator<TextRange> {
+  for (const first of findOccurrences(value, text[start])) {
+    let length = 1
+    while (first + length < value.length && value[first + length] === text[start + length]) length++
+    const isSuffix = first + length === value.length
+    if (length >= (isSuffix ? MIN_SEARCHED_LENGTH : MIN_FRAGMENT_LENGTH)) yield { start, end: start + length }
+  }
+}
+
+function* findOccurrences(text: string, part: string | undefined): Generator<number> {
+  if (part === undefined) return
+  for (let i = text.indexOf(part); i >= 0; i = text.indexOf(part, i + 1)) yield i
+}
+
+function decodeText(encoded: string): string {
+  // A value that is not valid base64 is searched for as it is.
+  return tryCall(() => new TextDecoder().decode(base64.decode(encoded.replaceAll(/\s/g, '')))) ?? ''
+}

@@ -1,0 +1,163 @@
+/** Which hosts, links and processes a fault takes out of service. */
+
+import { getAddressHost } from '#actor-model/contract'
+import type { CloudCommand } from '#machines/cloud/provider/messages'
+import { getNodePoolAddress } from '#machines/cloud/provider/node-pool/messages'
+import { RESTORE_DISK_KEY, type RestoreSettings } from '#machines/control-plane/etcd/maintenance/restore'
+import type { ExternalOperation } from '#runtime/actor-system/actor-system'
+import { getAnnouncement } from '#runtime/faults/announcement'
+
+/** The start or end of an outage. */
+export interface Outage {
+  readonly kind: 'power' | 'partition' | 'stop' | 'pause' | 'crash' | 'alarm' | 'restore'
+  /** One host, or both ends of a link. An alarm or a restore concerns all of etcd, and has none. */
+  readonly hosts: readonly string[]
+  /** The address of a stopped, paused or crashed process, or of a stopped controller. */
+  readonly process?: string
+  /** Whether this ends the outage. Always true for a crash, after which the process restarts. */
+  readonly isOver: boolean
+  /** For a loss of power, what has happened to the host's instance, if anything. */
+  readonly instance?: 'stopped' | 'deleted' | 'reclaimed'
+  /** For a restore that caches do not notice, the revision up to which they ignore writes. */
+  readonly cachedRevision?: number
+}
+
+/** The start and the end of an outage have the same key. */
+export const getOutageKey = ({ kind, hosts, process }: Outage): string => `${kind} ${process ?? hosts.toSorted()}`
+
+const toProcessOutage = (kind: Outage['kind'], process: string, isOver: boolean): Outage => ({
+  kind,
+  hosts: [getAddressHost(process)],
+  process,
+  isOver,
+})
+
+/** Returns undefined for an operation that neither starts nor ends an outage. */
+export function toOutage(operation: ExternalOperation): Outage | undefined {
+  switch (operation.op) {
+    case 'removeHost':
+      return { kind: 'power', hosts: [operation.host], isOver: false, instance: 'deleted' }
+    case 'powerOff':
+    case 'powerOn':
+      return { kind: 'power', hosts: [operation.host], isOver: operation.op === 'powerOn' }
+    case 'partition':
+    case 'heal':
+      return { kind: 'partition', hosts: [operation.from, operation.to], isOver: operation.op === 'heal' }
+    case 'crash':
+      return toProcessOutage('crash', operation.process, true)
+    case 'pause':
+    case 'resume':
+      return toProcessOutage('pause', operation.process, operation.op === 'resume')
+    case 'restoreDisks': {
+      const { invalidatesCaches, previousRevision } = operation.files[RESTORE_DISK_KEY] as RestoreSettings
+      return {
+        kind: 'restore',
+        hosts: [],
+        isOver: true,
+        ...(!invalidatesCaches && { cachedRevision: previousRevision }),
+      }
+    }
+    case 'fault': {
+      const { controller, isEnd = false } = getAnnouncement(operation.event) ?? {}
+      return controller === undefined ? undefined : toProcessOutage('stop', controller, isEnd)
+    }
+    case 'send': {
+      const { type } = operation.event
+      const [, host, program] = operation.to.split('/')
+      if (type !== 'unit.stop' && type !== 'unit.start') return undefined
+      return toProcessOutage('stop', `${program}/${host}`, type === 'unit.start')
+    }
+    default:
+      return undefined
+  }
+}
+
+/** Whether a marker or a change ends a fault or an outage. */
+export function isRecovery({ outage, endsFault }: { readonly outage?: Outage; readonly endsFault?: boolean }): boolean {
+  if (outage === undefined) return endsFault === true
+  return outage.isOver && outage.kind !== 'crash'
+}
+
+/**
+ * Whether an operation without an outage returns something to normal, or adds a host.
+ *
+ * @param diskMs How long a healthy disk takes to sync.
+ */
+export function isRepair(operation: ExternalOperation, diskMs: number): boolean {
+  switch (operation.op) {
+    case 'fault':
+      return getAnnouncement(operation.event)?.isEnd === true
+    case 'delay':
+    case 'skew':
+      return operation.ms === 0
+    case 'slowDisk':
+      return operation.ms <= diskMs
+    case 'send': {
+      const event = operation.event as CloudCommand
+      if (event.type === 'cloud.controlInstance') return event.command === 'instance.start'
+      return ['cloud.restoreZone', 'cloud.restoreApi', 'cloud.restoreLaunches'].includes(event.type)
+    }
+    default:
+      return ['release', 'freeDisk', 'addHost'].includes(operation.op)
+  }
+}
+
+/** Whether an operation is a part of `removeNode` or `scaleNodePool`: the removal of the host, or of its instance. */
+export function shrinksPool(operation: ExternalOperation): boolean {
+  if (operation.op === 'removeHost') return operation.shrinksPool === true
+  const command = operation.op === 'send' ? (operation.event as CloudCommand) : undefined
+  return command?.type === 'cloud.controlInstance' && command.shrinksPool === true
+}
+
+/** The part of an actor that a fault impairs or repairs without taking the actor out of service. */
+export interface AffectedPart {
+  readonly part: 'watches' | 'disk' | 'rate-limit' | 'launches'
+  readonly address: string
+}
+
+export function findAffectedPart(operation: ExternalOperation): AffectedPart | undefined {
+  if (operation.op === 'hold' || operation.op === 'release') return { part: 'watches', address: operation.to }
+  if (operation.op === 'loseDisk') return { part: 'disk', address: operation.process }
+  if (operation.op !== 'send') return undefined
+  const command = operation.event as CloudCommand
+  const { type } = command
+  if (type === 'cloud.failLaunches' || type === 'cloud.restoreLaunches')
+    return { part: 'launches', address: getNodePoolAddress(command.pool, true) }
+  const setsRateLimit = type === 'cloud.throttleApi' || type === 'cloud.restoreApi'
+  return setsRateLimit ? { part: 'rate-limit', address: operation.to } : undefined
+}
+
+export function findFailedZone(operation: ExternalOperation): { readonly failedZone: string } | undefined {
+  if (operation.op !== 'send') return undefined
+  const command = operation.event as CloudCommand
+  return command.type === 'cloud.failZone' ? { failedZone: command.zone } : undefined
+}
+
+/** Labels the removal of a host by `removeNode` or `scaleNodePool`, which pictures draw as a command. */
+export const formatScaleDown = ({ hosts: [host] }: Outage): string => `remove ${host} from its node pool`
+
+/** For example `node-2 lost power`. */
+export function formatOutage({ kind, hosts: [host, peer], process, isOver, instance }: Outage): string {
+  switch (kind) {
+    case 'alarm':
+      return isOver ? "etcd's alarm NOSPACE was cleared" : 'etcd reached its quota and raised the alarm NOSPACE'
+    case 'restore':
+      return 'etcd was restored from a snapshot'
+    case 'power':
+      if (instance === 'reclaimed') return `the cloud reclaimed the spot instance of ${host}`
+      if (instance !== undefined) return `the instance of ${host} was ${instance}`
+      return isOver ? `${host} was powered on` : `${host} lost power`
+    case 'partition':
+      return isOver ? `the partition between ${host} and ${peer} healed` : `${host} was partitioned from ${peer}`
+    case 'crash':
+      return `${process?.replace('/', ' on ')} crashed`
+    case 'stop':
+      return `${process?.replace('/', ' on ')} was ${isOver ? 'started' : 'stopped'}`
+    case 'pause':
+      return `${process?.replace('/', ' on ')} was ${isOver ? 'resumed' : 'paused'}`
+  }
+}
+
+/** Returns one key for all the link faults that cut a host off at the same time, so that they are shown as one. */
+export const getPartitionKey = (outage: Outage | undefined, atMs: number): string | undefined =>
+  outage?.kind === 'partition' ? `${atMs} ${outage.hosts[0]} ${outage.isOver}` : undefined

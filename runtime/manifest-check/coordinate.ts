@@ -1,0 +1,46 @@
+/** The order of work in a check: the base, the input, the suggested patches, and the explanations. */
+
+import type { ResolvedCheckSettings } from '#runtime/cluster/config/check-settings'
+import type { Task } from '#runtime/testing/engine/task'
+import { planRestarts, type RunOutcome } from './change/compare-with-base.ts'
+import { addExplanations } from './explain.ts'
+import { buildManifestReport, type ReportOptions } from './report.ts'
+import { type CheckBatch, CheckInterruptedError, requestPlan, requestRuns } from './steps.ts'
+import type { ManifestCheckReport } from './types.ts'
+import { verifyPatches } from './verify.ts'
+
+interface CoordinateOptions extends Pick<ReportOptions, 'strict'> {
+  /** Whether to explain the findings, which replays each run that has one with tracing on. Default true. */
+  readonly explains?: boolean
+}
+
+/** Returns the report, and the results for the unpatched manifests. Both are partial if the check is interrupted. */
+export function* coordinateCheck<Result extends RunOutcome>(
+  batch: CheckBatch<Result>,
+  settings: ResolvedCheckSettings,
+  { strict, explains = true }: CoordinateOptions = {},
+): Task<{ report: ManifestCheckReport; results: Result[] }> {
+  const results: Result[] = []
+  let options: ReportOptions = { strict }
+  try {
+    const plan = yield* requestPlan(batch, {})
+    const baseResults: Result[] = []
+    if (plan.base !== undefined) {
+      const removed = plan.changes?.flatMap(({ object, action }) => (action === 'removed' ? object : [])) ?? []
+      // The base comes first, so that the results after an interruption can still be compared with it.
+      yield* requestRuns(batch, { base: true }, (yield* requestPlan(batch, { base: true })).jobs, baseResults)
+      const base = { summary: plan.base, omitted: plan.omitted, removed, results: baseResults }
+      options = { ...options, base, changes: plan.changes }
+    }
+    yield* requestRuns(batch, {}, plan.jobs, results)
+    yield* requestRuns(batch, { base: true }, planRestarts(results, baseResults), baseResults)
+    if (settings.verify)
+      options = { ...options, remedies: yield* verifyPatches(batch, results, settings, options.base) }
+  } catch (error) {
+    if (!(error instanceof CheckInterruptedError)) throw error
+    return { report: buildManifestReport(results, settings, { ...options, complete: false }), results }
+  }
+  const report = buildManifestReport(results, settings, options)
+  const findings = explains ? yield* addExplanations(batch, report.findings, results) : report.findings
+  return { report: { ...report, findings }, results }
+}

@@ -1,0 +1,216 @@
+/** Tests connectivity before any disruption: every Service port, NodePorts on every node, and DNS. */
+
+import type { RequestResult } from '#machines/container/network/types'
+import type { core, Pod, Service } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { RequestOptions } from '#runtime/cluster/traffic/traffic'
+import { asMeasurement } from '#runtime/cluster/traffic/traffic'
+import {
+  getId,
+  getNamespace,
+  getPodSpec,
+  getTemplatePod,
+  selectsPod,
+} from '#runtime/cluster-state/queries/pod-templates'
+import { getTargetPort, isMetricsPort } from '#runtime/cluster-state/queries/ports'
+import type { Workload } from '#runtime/cluster-state/queries/workloads'
+import { getEndpoint, isServing, toReference } from '../queries/objects.ts'
+import { isAssumed } from '../queries/programs.ts'
+import { listSelectedWorkloads, listWorkloadsWithoutPort } from '../queries/selectors.ts'
+import type { Fact, FactOf, FailedRequest, TestRequest } from './facts.ts'
+import type { Measurement } from './types.ts'
+
+/** A Service port that has ready pods, but to which no request can be sent. */
+interface UntestedPort extends Pick<TestRequest, 'service' | 'backends'> {
+  readonly reason: string
+}
+
+/** A Service that selects several workloads gets this many requests, because only some may reach a wrong pod. */
+const REQUESTS_TO_SHARED_SERVICE = 30
+
+export const getClientOptions = ({ object }: Workload) =>
+  ({ ...getNamespace(object), from: toReference(object) }) as RequestOptions
+const isDenied = ({ failure }: RequestResult): boolean => failure?.policies !== undefined
+
+/** Sends a request. Returns a list with its failure, or an empty list if it succeeds. */
+export function tryRequest(cluster: Cluster, url: string, options: RequestOptions): FailedRequest[] {
+  const { failure } = cluster.request(url, asMeasurement(options))
+  return failure === undefined ? [] : [{ url, failure }]
+}
+
+/** Connects to a ready pod of each selected workload, and lists those that refuse although others accept. */
+export function findRefusingBackends(
+  cluster: Cluster,
+  service: Service,
+  port: core.ServicePort,
+  workloads: readonly Workload[],
+  source: RequestOptions,
+): FactOf<'refusing-backend'>[] {
+  const results = listSelectedWorkloads(service, workloads).flatMap((workload) => {
+    const pod = workload.pods.find((each) => isServing(cluster, each))
+    const endpoint = pod && getEndpoint(pod, getTargetPort(port))
+    return endpoint ? [{ workload, pod, failure: cluster.request(`tcp://${endpoint}`, source).failure }] : []
+  })
+  const servers = results.filter(({ failure }) => !failure).map(({ workload }) => workload)
+  return results.flatMap(({ workload, pod, failure }) =>
+    failure?.error === 'refused' && servers.length > 0
+      ? { type: 'refusing-backend' as const, service, port, workload, pod, failure, servers }
+      : [],
+  )
+}
+
+function mayPatchPods({ kubectl }: Cluster, { metadata: { namespace }, spec }: Pod): boolean {
+  const user = `system:serviceaccount:${namespace}:${spec.serviceAccountName ?? 'default'}`
+  const groups = ['system:serviceaccounts', `system:serviceaccounts:${namespace}`]
+  return ['patch', 'update'].some((verb) => {
+    const body = {
+      apiVersion: 'authorization.k8s.io/v1',
+      kind: 'SubjectAccessReview',
+      spec: { user, groups, resourceAttributes: { namespace, verb, resource: 'pods' } },
+    }
+    const { object } = kubectl.request({ verb: 'create', resource: 'subjectaccessreviews.authorization.k8s.io', body })
+    return (object as { readonly status?: { readonly allowed?: boolean } }).status?.allowed
+  })
+}
+
+export class Connectivity {
+  readonly requests: TestRequest[] = []
+  readonly untestedPorts: UntestedPort[] = []
+  readonly facts: Fact[] = []
+  readonly measurements: Measurement[] = []
+  private readonly cluster: Cluster
+  private readonly workloads: readonly Workload[]
+  private readonly running: readonly Workload[]
+
+  /**
+   * @param running The workloads that have ready pods.
+   * @param others The running workloads of a cluster dump, which a Service of the input may select.
+   */
+  constructor(
+    cluster: Cluster,
+    workloads: readonly Workload[],
+    running: readonly Workload[],
+    services: readonly Service[],
+    others: readonly Workload[] = [],
+  ) {
+    this.cluster = cluster
+    this.workloads = workloads
+    this.running = [...running, ...others]
+    for (const service of services) this.tryService(service)
+    for (const workload of running) this.tryLookup(workload)
+  }
+
+  private skip(object: string, reason: string): void {
+    this.measurements.push({ experiment: 'deploy', object, message: `not checked: ${reason}` })
+  }
+  /** Records that a port gets no requests. Headless Services and metrics ports only get an informational note. */
+  private skipPort(service: Service, port: core.ServicePort, backends: readonly string[], reason: string): void {
+    const hasNoProperty = service.spec.clusterIP === 'None' || isMetricsPort(port)
+    if (hasNoProperty || backends.length === 0) this.skip(getId(service), reason)
+    else this.untestedPorts.push({ service: getId(service), backends, reason })
+  }
+
+  private tryService(service: Service): void {
+    const object = getId(service)
+    const { selector, ports = [], type } = service.spec
+    if (selector === undefined || type === 'ExternalName')
+      return this.skip(object, 'the Service has no pod selector, or is an ExternalName')
+    const selected = this.workloads.filter((each) =>
+      [...each.pods, getTemplatePod(each.object)].some((pod) => selectsPod(service, pod)),
+    )
+    const backends = selected.map(({ id }) => id).filter((id) => this.running.some((workload) => workload.id === id))
+    if (selected.length > 0 && backends.length === 0)
+      return this.skip(object, 'the workload behind the Service has no ready pods')
+    const tcpPorts = ports.filter(({ protocol }) => protocol === 'TCP')
+    for (const port of ports) {
+      if (tcpPorts.includes(port)) this.tryPort(service, port, backends)
+      else if (tcpPorts.some((each) => each.port === port.port))
+        this.skip(object, `${port.protocol} on port ${port.port}, because the check sends only TCP requests`)
+      else this.skipPort(service, port, backends, `port ${port.port} uses ${port.protocol}`)
+    }
+  }
+
+  private tryPort(service: Service, port: core.ServicePort, backends: readonly string[]): void {
+    const { cluster } = this
+    const address = this.getAddress(service, port)
+    const url = `tcp://${address}`
+    const needsSender = isDenied(cluster.request(url))
+    const sender = needsSender ? this.running.find((client) => this.isAdmitted(client, url, backends)) : undefined
+    if (needsSender && sender === undefined)
+      return this.skipPort(
+        service,
+        port,
+        backends,
+        `NetworkPolicies allow none of the workloads in your manifests to reach port ${port.port}`,
+      )
+    const source = sender === undefined ? {} : getClientOptions(sender)
+    const isHeadless = service.spec.clusterIP === 'None'
+    const isShared = backends.length > 1 && !isHeadless && !isMetricsPort(port)
+    const refusals = isShared ? findRefusingBackends(cluster, service, port, this.running, source) : []
+    if (refusals.length > 0) return void this.facts.push(...refusals)
+    const count = backends.length > 1 ? REQUESTS_TO_SHARED_SERVICE : 1
+    const [failed] = Array.from({ length: count }, () => tryRequest(cluster, url, source)).flat()
+    if (failed !== undefined) return this.recordUnreachable(service, port, backends, failed)
+    if (backends.length === 0) return this.skip(getId(service), 'the pods behind the Service are not in your manifests')
+    const response = cluster.request(`http://${address}`, asMeasurement({ ...source, timeout: '5m' }))
+    const [scheme, durationMs] = response.failure === undefined ? ['http', response.durationMs] : ['tcp', 0]
+    this.requests.push({
+      service: getId(service),
+      port: port.port,
+      url: `${scheme}://${address}`,
+      options: { ...source, timeout: Math.round(durationMs) + 1_000 },
+      targetPort: getTargetPort(port),
+      backends,
+      backendsWithoutPort: (isShared ? listWorkloadsWithoutPort(service, port, this.running) : [])
+        .filter(({ object }) => isAssumed(cluster, object, 'serves'))
+        .map(({ id }) => id),
+      sender: sender?.id,
+      isHeadless,
+      isMetrics: isMetricsPort(port),
+    })
+    // A load balancer's health checks avoid the nodes that have no local endpoint.
+    if (port.nodePort !== undefined && service.spec.healthCheckNodePort === undefined)
+      this.tryNodePort(service, port.nodePort, backends)
+  }
+
+  /** Returns the `host:port` to connect to. For a headless Service, that is its DNS name and the target port. */
+  private getAddress({ metadata, spec }: Service, { name, port }: core.ServicePort): string {
+    if (spec.clusterIP !== 'None') return `${spec.clusterIP}:${port}`
+    const [subset] = this.cluster.get('endpoints', metadata.name, { namespace: metadata.namespace })?.subsets ?? []
+    const targetPort = subset?.ports?.find((each) => each.name === name)?.port ?? port
+    return `${metadata.name}.${metadata.namespace}.svc.cluster.local:${targetPort}`
+  }
+
+  private isAdmitted(client: Workload, url: string, backends: readonly string[]): boolean {
+    // NetworkPolicies always allow traffic from a pod's own node, so these clients could lose access when the pod
+    // moves.
+    if (backends.includes(client.id) || getPodSpec(client).hostNetwork) return false
+    const result = this.cluster.request(url, asMeasurement(getClientOptions(client)))
+    return !isDenied(result) && result.failure?.hop !== 'dns'
+  }
+
+  private recordUnreachable(service: Service, port: core.ServicePort, [id]: readonly string[], failed: FailedRequest) {
+    const backend = this.running.find((each) => each.id === id)
+    const isPatcher = ({ object }: Workload) =>
+      object.metadata.namespace === service.metadata.namespace && mayPatchPods(this.cluster, getTemplatePod(object))
+    const podPatchers = backend === undefined ? this.workloads.filter(isPatcher) : []
+    this.facts.push({ type: 'unreachable-port', ...failed, service, port, backend, podPatchers })
+  }
+
+  private tryNodePort(service: Service, nodePort: number, [backend]: readonly string[]): void {
+    const requests = this.cluster
+      .get('nodes')
+      .flatMap(({ metadata }) => tryRequest(this.cluster, `tcp://${metadata.name}:${nodePort}`, { from: 'outside' }))
+    if (requests.length > 0) this.facts.push({ type: 'unreachable-node-port', service, nodePort, backend, requests })
+  }
+
+  private tryLookup(workload: Workload): void {
+    const { dnsPolicy, hostNetwork } = getPodSpec(workload)
+    // These pods do not use cluster DNS. If they refer to a Service by name, the table of references has the failure.
+    if (dnsPolicy !== 'ClusterFirstWithHostNet' && (hostNetwork || dnsPolicy !== 'ClusterFirst')) return
+    const url = 'kubernetes.default.svc.cluster.local'
+    // Only the lookup matters, so the request goes to the discard port.
+    const { ip, failure } = this.cluster.request(`tcp://${url}:9`, getClientOptions(workload))
+    if (ip === '' && failure !== undefined) this.facts.push({ type: 'failed-lookup', workload, url, failure })
+  }
+}

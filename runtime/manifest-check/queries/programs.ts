@@ -1,0 +1,102 @@
+/** What is known about the programs in a workload's containers, and which results rest on an assumption about them. */
+
+import { describePortAssumption } from '#machines/container/assumptions'
+import { FAILED_START_CODE } from '#machines/container/dependencies/calls'
+import { isCalledFor } from '#machines/container/dependencies/rules'
+import type { ResolvedDependency } from '#machines/container/dependencies/types'
+import { findBuiltInImageBehaviour, startsBuiltInServer } from '#machines/container/images'
+import type { ApiObject, core, Pod } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { readContext } from '#runtime/cluster-state/queries/actor-context'
+import { listConfiguration, listPortMentions } from '#runtime/cluster-state/queries/configuration'
+import { getArguments, getTemplatePod, listContainers } from '#runtime/cluster-state/queries/pod-templates'
+import { toContainerAddress } from '#runtime/cluster-state/queries/programs'
+import { getUserProfile } from '#runtime/cluster-state/queries/user-profile'
+import { getContainerStatuses, type Workload } from '#runtime/cluster-state/queries/workloads'
+import type { ClusterView } from './objects.ts'
+
+/** The kinds of assumption that are recorded when a container's program is not simulated. */
+export const PROGRAM_ASSUMPTIONS = ['unknown-image', 'unknown-program', 'skipped-command']
+
+/**
+ * Whether the simulator assumes a container's start-up time (`readyAfterMs`) or open ports (`serves`). Checks the
+ * container `only` if it is given, and otherwise whether this holds for any container.
+ */
+export function isAssumed(
+  cluster: ClusterView,
+  object: ApiObject,
+  field: 'readyAfterMs' | 'serves',
+  only?: core.Container,
+): boolean {
+  const pod = getTemplatePod(object)
+  return (only ? [only] : pod.spec.containers).some((container) => {
+    const builtIn = findBuiltInImageBehaviour(container.image ?? '') ?? {}
+    const isBuiltIn =
+      builtIn.toolsOnly || (builtIn[field] !== undefined && startsBuiltInServer(getArguments(container)))
+    return !isBuiltIn && getUserProfile(cluster, pod, container)[field] === undefined
+  })
+}
+
+export const hasUnknownStartupTime = (cluster: ClusterView, object: ApiObject, container: core.Container): boolean =>
+  isAssumed(cluster, object, 'readyAfterMs', container)
+
+/** Whether a container's start-up time comes from the built-in profile of a server, and not from the user. */
+export const hasBuiltInStartupTime = (cluster: ClusterView, object: ApiObject, container: core.Container): boolean =>
+  findBuiltInImageBehaviour(container.image ?? '')?.readyAfterMs !== undefined &&
+  startsBuiltInServer(getArguments(container)) &&
+  getUserProfile(cluster, getTemplatePod(object), container).readyAfterMs === undefined
+
+/** The assumptions that can make a simulated script fail. An unknown image cannot, because it is assumed to work. */
+const SCRIPT_ASSUMPTIONS = ['unknown-program', 'skipped-command', 'network-client', 'shell-syntax']
+
+/** Describes a port that was assumed to be closed, although the workload's configuration mentions it. */
+export function findPortAssumption(cluster: ClusterView, workload: Workload): string | undefined {
+  const mentions = listConfiguration(cluster, workload).flatMap(({ text }) => listPortMentions(text))
+  const closed = mentions.map(({ port }) => describePortAssumption(port, 'closed'))
+  const assumption = cluster.assumptions.find(
+    ({ object, feature, detail = '' }) =>
+      object === workload.id && feature === 'undeclared-port' && closed.includes(detail),
+  )
+  return (
+    assumption &&
+    `The container listens only on the usual ports of its image and on those that it declares: ${assumption.detail}.`
+  )
+}
+
+/** Finds an assumption about the workload's programs that may explain why they fail. */
+export const findProgramAssumption = (cluster: ClusterView, workload: Workload): string | undefined =>
+  findPortAssumption(cluster, workload) ??
+  cluster.assumptions.find(({ object, feature }) => object === workload.id && SCRIPT_ASSUMPTIONS.includes(feature))
+    ?.assumed
+
+/** Lists the `dependsOn` of the workload's running containers, as they have resolved it, with each destination once. */
+export function listDeclaredDependencies(
+  { system }: Pick<Cluster, 'system'>,
+  { pods }: Workload,
+): ResolvedDependency[] {
+  const declared = pods
+    .flatMap(listContainerAddresses)
+    .flatMap((each) => readContext(system, each)?.dependencies?.declared ?? [])
+  return [...new Map(declared.map((each) => [each.destination, each])).values()]
+}
+
+export const listContainerAddresses = (pod: Pod) =>
+  getContainerStatuses(pod).flatMap(({ containerID }) => (containerID ? toContainerAddress(pod, containerID) : []))
+
+/** Whether the container's readiness probe may call another service: as a command, in a program, or by `dependsOn`. */
+export function mayProbeCallOut(cluster: ClusterView, pod: Pod, container: core.Container): boolean {
+  const { exec, httpGet } = container.readinessProbe ?? {}
+  const { program, dependsOn = [] } = getUserProfile(cluster, pod, container)
+  if (exec !== undefined || program !== undefined) return true
+  const request = httpGet && { target: httpGet.path ?? '/', isProbe: true }
+  return dependsOn.some((each) => typeof each !== 'string' && isCalledFor({ paths: each.paths }, request, false))
+}
+
+/** Whether a container of the pod has restarted after the exit that a failed call of `dependsOn` causes at its start. */
+export const hasExitedOnCall = (cluster: ClusterView, pod: Pod): boolean =>
+  listContainers(pod.spec).some((container) => {
+    const { dependsOn = [], exits } = getUserProfile(cluster, pod, container)
+    const status = getContainerStatuses(pod).find(({ name }) => name === container.name)
+    const failsAnyway = typeof exits === 'object' && exits.code !== 0
+    return dependsOn.length > 0 && !failsAnyway && status?.lastState?.terminated?.exitCode === FAILED_START_CODE
+  })

@@ -1,0 +1,32 @@
+/** Queries on the volumes that tie a workload to one node. */
+
+import { getPodClaims } from '#api/storage/pod-claims'
+import { listUsedVolumes } from '#api/storage/used-volumes'
+import type { ApiObject, core } from '#protocol/objects'
+import { getId, getPodSpec } from '#runtime/cluster-state/queries/pod-templates'
+import type { Workload } from '#runtime/cluster-state/queries/workloads'
+import { type ClusterView, findReferencedObject } from './objects.ts'
+
+export const EXCLUSIVE_ACCESS_MODES = ['ReadWriteOnce', 'ReadWriteOncePod']
+
+/** The mounted volumes of the pod template whose claim all replicas share, although only one node can use it. */
+export const listExclusiveVolumes = (cluster: ClusterView, workload: Workload): core.Volume[] =>
+  listUsedVolumes(getPodSpec(workload)).filter(({ persistentVolumeClaim: source }) => {
+    const claim = findReferencedObject(cluster, 'pvc', source?.claimName, workload.object.metadata.namespace)
+    return claim?.spec?.accessModes?.every((mode) => EXCLUSIVE_ACCESS_MODES.includes(mode))
+  })
+
+/** Whether a volume of the workload is local to its node only because that is the simulator's default storage. */
+export function usesDefaultStorage(
+  { cluster, objects }: { readonly cluster: ClusterView; readonly objects: readonly ApiObject[] },
+  { pods, object }: Workload,
+): boolean {
+  const input = new Map(objects.map((each) => [getId(each), each]))
+  return pods.flatMap(getPodClaims).some(({ name }) => {
+    const { namespace } = object.metadata
+    const { volumeName = '', storageClassName } = findReferencedObject(cluster, 'pvc', name, namespace)?.spec ?? {}
+    const volume = cluster.get('persistentvolumes').find(({ metadata }) => metadata.name === volumeName)
+    const isChosen = input.has(`PersistentVolume/${volumeName}`) || input.has(`StorageClass/${storageClassName}`)
+    return volume !== undefined && volume.spec?.csi === undefined && !isChosen
+  })
+}

@@ -1,0 +1,38 @@
+/** Reports the warnings about fields and API versions that kubectl prints when it creates the input's objects. */
+
+import { findResourceByKind } from '#api/schema/schema'
+import { getWarningsForObject } from '#api/warnings/index'
+import type { ApiObject } from '#protocol/objects'
+import { getId } from '#runtime/cluster-state/queries/pod-templates'
+import type { ClusterView } from '../queries/objects.ts'
+import { defineRule } from './rule.ts'
+
+function listWarnings({ reader }: ClusterView, { apiVersion, kind, metadata }: ApiObject): string[] {
+  const { profile } = reader
+  const resource = findResourceByKind(profile, apiVersion, kind)
+  // The only warnings for a Secret concern its data, which is often encrypted or a placeholder in the input.
+  if (resource === undefined || resource.name === 'secrets') return []
+  const stored = reader.find(resource.name, metadata.name, metadata.namespace)
+  const fieldWarnings = stored ? getWarningsForObject(resource.name, stored, undefined, profile.features) : []
+  return [resource.deprecationWarning ?? [], fieldWarnings].flat()
+}
+
+export const apiWarning = defineRule({
+  id: 'api-warning',
+  summary:
+    'The API server accepts an object, but warns of a deprecated API version or a deprecated or suspicious field.',
+  severity: 'warning',
+  onlyInitialDeployment: true,
+  detect: ({ before: { cluster, objects } }) =>
+    objects.flatMap((object) =>
+      listWarnings(cluster, object).map((warning) => ({
+        property: 'config-follows' as const,
+        object: getId(object),
+        // Without list indexes, a finding of the base stays the same finding when its item moves.
+        detail: warning.replaceAll(/\[\d+\]/g, '[]'),
+        message: `the API server warns: ${warning}`,
+        evidence: [`Kubernetes ${cluster.reader.profile.features.release} accepts the object with this warning`],
+      })),
+    ),
+  fix: 'Replace or remove what the warning names.',
+})

@@ -1,0 +1,331 @@
+/** Rules for downtime, and for requests that fail while pods start and stop. */
+
+import { closesListenerOnTerm } from '#machines/container/behaviour'
+import type { Deployment, Pod, StatefulSet } from '#protocol/objects'
+import { getId, getPodSpec, getTemplatePod } from '#runtime/cluster-state/queries/pod-templates'
+import { declaresPort } from '#runtime/cluster-state/queries/ports'
+import { isUndeclaredPort } from '#runtime/cluster-state/queries/undeclared-ports'
+import { getUserProfile } from '#runtime/cluster-state/queries/user-profile'
+import type { Workload } from '#runtime/cluster-state/queries/workloads'
+import type { Harm } from '../observation/harm.ts'
+import {
+  ENDPOINT_REMOVAL_LAG_MS,
+  formatChanges,
+  type LastPodLoss,
+  type WorkloadHistory,
+} from '../observation/monitor.ts'
+import { getInput, listRequestsTo } from '../observation/observation.ts'
+import { listWarningEvents } from '../observation/symptoms.ts'
+import {
+  type ClusterView,
+  findUnprobedServer,
+  getDesiredReplicas,
+  getFewestReplicas,
+  getZone,
+  listAutoscalers,
+  listDisruptionBudgets,
+  spansNodes,
+} from '../queries/objects.ts'
+import { mayProbeCallOut } from '../queries/programs.ts'
+import { hasDependents } from '../queries/selectors.ts'
+import { listExclusiveVolumes } from '../queries/volumes.ts'
+import {
+  addPreStopSleep,
+  addReadinessProbe,
+  addReplica,
+  extendGracePeriod,
+  patchPodSpec,
+  useSurgeOnly,
+} from './patches.ts'
+import { type Detection, defineRule, listHarmOf, type ObservationWithHarms } from './rule.ts'
+
+/**
+ * Lists the downtimes in which the last serving pod was lost in one of the given ways, with that pod and its workload.
+ */
+const findDowntimes = (observation: ObservationWithHarms, ...kinds: readonly LastPodLoss['kind'][]) =>
+  listHarmOf(observation, 'downtime').flatMap((harm) => {
+    const loss = harm.history.losses.findLast(({ kind }) => kinds.includes(kind))
+    const target = getInput(observation).running.find(({ id }) => id === harm.object) ?? harm.history.workload
+    return loss ? { harm, pod: loss.pod, target } : []
+  })
+
+const findDowntimesFromPodRemoval = (observation: ObservationWithHarms) =>
+  findDowntimes(observation, 'deleted', 'evicted', 'node-lost')
+
+export const barePod = defineRule({
+  id: 'bare-pod',
+  summary: 'A pod has no controller, so nothing replaces it.',
+  severity: 'warning',
+  supersedes: ['single-replica', 'no-dependents'],
+  detect: (observation) =>
+    findDowntimesFromPodRemoval(observation)
+      .filter(({ target }) => target.object.kind === 'Pod')
+      .map(({ harm }) => ({ harm, message: `nothing replaces the pod after ${observation.description}` })),
+  fix: 'Run the pod in a Deployment or StatefulSet.',
+})
+
+/** Whether a PodDisruptionBudget, autoscaler, update strategy or earlier replica count implies zero downtime. */
+function expectsHighAvailability(observation: ObservationWithHarms, workload: Workload): boolean {
+  const { cluster, objects } = getInput(observation)
+  const declared = objects.find((object) => getId(object) === workload.id) as Deployment | undefined
+  const { maxSurge = 0, maxUnavailable = 1 } = declared?.spec.strategy?.rollingUpdate ?? {}
+  const isZero = (amount: number | string) => Number.parseInt(String(amount), 10) === 0
+  return (
+    observation.before.running.some((each) => each.id === workload.id && getDesiredReplicas(each) > 1) ||
+    !isZero(maxSurge) ||
+    isZero(maxUnavailable) ||
+    listAutoscalers(cluster, workload).some(({ spec }) => spec.maxReplicas > 1) ||
+    workload.pods.some((pod) => listDisruptionBudgets(cluster, pod).length > 0)
+  )
+}
+
+const REPLICATION_ADVICE =
+  "Set up the application's own replication, usually with three members, or suppress this warning. Only raising replicas would give each pod separate data."
+
+export const singleReplica = defineRule({
+  id: 'single-replica',
+  summary:
+    'A workload with one replica is down while its pod is replaced. The finding is only informational, unless the workload had more replicas before, or a PodDisruptionBudget, an autoscaler or the update strategy shows that it should stay available.',
+  severity: 'warning',
+  detect: (observation) =>
+    findDowntimesFromPodRemoval(observation).flatMap(
+      ({ harm, target }): (Detection & { readonly target: Workload })[] => {
+        const { cluster } = getInput(observation)
+        const shrinks = getDesiredReplicas(target) > 1
+        // An autoscaler may scale the workload down to one pod, and losing that pod is the same as losing all pods.
+        const losesIdlePod = observation.job.experiment === 'pod-loss' && getFewestReplicas(cluster, target) === 1
+        if (shrinks && !losesIdlePod) return []
+        const isBound = !shrinks && listExclusiveVolumes(cluster, target).length > 0
+        if (isBound || !expectsHighAvailability(observation, target)) {
+          const message = `${harm.message}; ${isBound ? 'its claim allows only one replica' : 'it has one replica'}`
+          return [{ harm, target, severity: 'info', message }]
+        }
+        const message = `${shrinks ? 'its autoscaler returns it to 1 replica when it is idle, and ' : ''}${harm.message}`
+        const hasOwnVolumes = (target.object as StatefulSet).spec.volumeClaimTemplates?.length
+        return [{ harm, target, message, fix: hasOwnVolumes ? REPLICATION_ADVICE : undefined }]
+      },
+    ),
+  fix: 'Run two replicas with a rolling update, or suppress this warning.',
+  patches: ({ target }, { after }) => addReplica(target, after),
+})
+
+const getRevision = ({ metadata: { labels = {} } }: Pod) =>
+  labels['pod-template-hash'] ?? labels['controller-revision-hash']
+const hasNewTemplate = ({ pods, deleted }: WorkloadHistory): boolean =>
+  new Set([...pods.values(), ...deleted].map(getRevision)).size > 1
+
+export const unsafeUpdateStrategy = defineRule({
+  id: 'update-strategy',
+  summary: 'The update strategy deletes all old pods before a new one is ready.',
+  severity: 'error',
+  supersedes: ['single-replica'],
+  detect: (observation) =>
+    findDowntimes(observation, 'deleted')
+      .filter(({ harm }) => hasNewTemplate(harm.history))
+      .flatMap((downtime) => {
+        const { target } = downtime
+        if (getDesiredReplicas(target) > 1) return downtime
+        // One replica stays up in a rolling update too, if the new pod may start beside the old one.
+        const rolls = (target.object as Deployment).spec.strategy?.type === 'RollingUpdate'
+        const canSurge = rolls && listExclusiveVolumes(observation.after, target).length === 0
+        return canSurge && expectsHighAvailability(observation, target)
+          ? { ...downtime, severity: 'warning' as const }
+          : []
+      }),
+  fix: 'Use a rolling update with a lower maxUnavailable.',
+  patches: ({ target }) => useSurgeOnly(target),
+})
+
+export const colocatedReplicas = defineRule({
+  id: 'colocated-replicas',
+  summary: 'All replicas of a workload run on one node or in one zone, so they go down together.',
+  severity: 'error',
+  detect(observation) {
+    const getZones = ({ pods }: Workload) => pods.map(({ spec }) => getZone(observation.before.cluster, spec.nodeName))
+    const sharesZone = (workload: Workload) =>
+      getZones(workload).every((zone, _, [first]) => zone !== '' && zone === first)
+    return (
+      [
+        ...findDowntimes(observation, 'evicted').filter(({ target }) => !spansNodes(target)),
+        ...findDowntimes(observation, 'node-lost').filter(({ target }) => !spansNodes(target) || sharesZone(target)),
+      ]
+        .filter(({ target }) => getDesiredReplicas(target) > 1)
+        // A DaemonSet runs wherever its nodes are, so there is nothing to spread.
+        .map((each) => (each.target.object.kind === 'DaemonSet' ? { ...each, severity: 'info' as const } : each))
+    )
+  },
+  fix: 'Spread the replicas with topologySpreadConstraints, and add a PodDisruptionBudget.',
+})
+
+const hasEffectiveDisruptionBudget = (cluster: ClusterView, { pods }: Workload): boolean =>
+  pods.flatMap((pod) => listDisruptionBudgets(cluster, pod)).some(({ status }) => status?.desiredHealthy)
+
+export const missingDisruptionBudget = defineRule({
+  id: 'no-budget',
+  summary:
+    'A workload goes down when nodes are drained one after another, because no PodDisruptionBudget makes each drain wait until the pods that were evicted earlier have ready replacements.',
+  severity: 'warning',
+  detect: (observation) =>
+    findDowntimes(observation, 'evicted')
+      .filter(({ target }) => spansNodes(target) && !hasEffectiveDisruptionBudget(observation.after, target))
+      .map(({ harm }) => ({
+        harm,
+        assumption: 'A node upgrade drains the next node as soon as the previous one is empty.',
+      })),
+  listAtRisk: ({ before: { cluster, running } }) =>
+    running
+      .filter((each) => getDesiredReplicas(each) > 1 && !hasEffectiveDisruptionBudget(cluster, each))
+      .filter((each) => hasDependents(cluster, each, running))
+      .map(({ id }) => id),
+  fix: 'Select the pods of the workload with a PodDisruptionBudget that has maxUnavailable: 1.',
+})
+
+const listUnreadyContainers = (pod: Pod | undefined) =>
+  pod?.spec.containers.filter(({ name }) =>
+    pod.status?.containerStatuses?.some((each) => each.name === name && !each.ready),
+  ) ?? []
+
+export const probeDependsOnOtherService = defineRule({
+  id: 'dependent-probe',
+  summary: 'A readiness probe calls another service, so the pods become unready when that service is down.',
+  severity: 'warning',
+  detect: (observation) =>
+    findDowntimes(observation, 'unready').flatMap(({ harm, pod, target }) => {
+      const { before, after } = observation
+      const mayCallOut = listUnreadyContainers(pod).some((container) => pod && mayProbeCallOut(after, pod, container))
+      const events = listWarningEvents(after, target, before.cluster.revision)
+      return mayCallOut ? { harm, evidence: [...formatChanges(harm.history.log, 2), ...events] } : []
+    }),
+  fix: 'Make the probes independent of other services.',
+})
+
+export const sidecarMakesPodUnready = defineRule({
+  id: 'sidecar-readiness',
+  summary: 'The readiness probe of a container that serves no requests takes the pod out of its Service.',
+  severity: 'warning',
+  detect: (observation) =>
+    findDowntimes(observation, 'unready').flatMap(({ harm, pod, target }) => {
+      const requests = listRequestsTo(observation, target)
+      const [sidecar, ...others] = listUnreadyContainers(pod)
+      const isOneOfSeveral = (pod?.spec.containers.length ?? 0) > 1 && others.length === 0
+      if (sidecar?.readinessProbe === undefined || !isOneOfSeveral || requests.length === 0) return []
+      if (requests.some(({ targetPort }) => declaresPort(sidecar, targetPort))) return []
+      return {
+        harm,
+        container: sidecar.name,
+        message: `the readiness probe of container ${sidecar.name} takes the only pod out of ${requests[0]?.service}`,
+        evidence: formatChanges(harm.history.log.slice(-1)),
+        fix: `Remove the readinessProbe of ${sidecar.name}, or probe a cheap path with a longer timeout.`,
+      }
+    }),
+  fix: "Remove the sidecar's readinessProbe, or probe a cheap path with a longer timeout.",
+  patches: ({ container: name }) => [patchPodSpec({ containers: [{ name, readinessProbe: null }] })],
+})
+
+export const downtimeWithoutDependents = defineRule({
+  id: 'no-dependents',
+  summary:
+    'A workload is down for a while. It has no Service, host port or PodDisruptionBudget, so the check assumes that nothing depends on it.',
+  severity: 'info',
+  supersedes: ['single-replica', 'update-strategy', 'colocated-replicas', 'no-budget', 'dependent-probe'],
+  detect: (observation) =>
+    listHarmOf(observation, 'downtime')
+      .filter(({ history }) => !hasDependents(observation.before.cluster, history.workload, observation.before.running))
+      .map((harm) => ({ harm, message: `${harm.message}; nothing depends on it` })),
+  fix: 'Add a PodDisruptionBudget if the workload must stay available.',
+})
+
+const LISTENING_ASSUMPTION =
+  'The container starts and stops listening when its image description (the images option or the orrery.dev/behaviour annotation) says, and clients do not retry.'
+
+/** Lists the failed requests that went to a pod which was starting or stopping. */
+const findStartOrStopFailures = (observation: ObservationWithHarms) =>
+  listHarmOf(observation, 'failed-requests').flatMap((harm) => {
+    const { workload, change } = harm.first
+    return workload && change ? { harm, target: workload, isStart: change.isStart === true } : []
+  })
+
+/** Whether the container behind the port lacks a probe. In an upgrade, this checks the new version's template. */
+function lacksReadinessProbe(
+  observation: ObservationWithHarms,
+  { request }: Harm<'failed-requests'>,
+  { id }: Workload,
+) {
+  const workload = getInput(observation).workloads.find((each) => each.id === id)
+  return workload !== undefined && findUnprobedServer(getPodSpec(workload), request.targetPort) !== undefined
+}
+
+/** Whether the requests went to a port that may be a typo. In an upgrade, this checks both versions. */
+const targetsUndeclaredPort = (
+  observation: ObservationWithHarms,
+  { request }: Harm<'failed-requests'>,
+  { id }: Workload,
+) =>
+  [observation.before, getInput(observation)].some(({ cluster, workloads }) =>
+    workloads.some((each) => each.id === id && isUndeclaredPort(cluster, each, request.targetPort)),
+  )
+
+export const missingReadinessProbe = defineRule({
+  id: 'missing-readiness-probe',
+  summary: 'A pod joins its Service before it listens, because it has no readiness probe.',
+  severity: 'warning',
+  supersedes: ['dropped-requests'],
+  detect: (observation) =>
+    findStartOrStopFailures(observation)
+      .filter(({ harm, target, isStart }) => isStart && lacksReadinessProbe(observation, harm, target))
+      .map(({ harm, target }) => {
+        const isUndeclared = targetsUndeclaredPort(observation, harm, target)
+        const fix = isUndeclared
+          ? `First correct or declare port ${harm.request.targetPort}, which no container declares. Then add a readinessProbe.`
+          : undefined
+        return { harm, target, isUndeclared, fix, assumption: LISTENING_ASSUMPTION }
+      }),
+  fix: 'Add a readinessProbe, so that the pod joins the Service only when it listens.',
+  patches: ({ harm, target, isUndeclared }) => (isUndeclared ? [] : addReadinessProbe(target, harm.request.targetPort)),
+})
+
+/** Whether a container stops listening before it exits. */
+function closesListenerEarly(cluster: ClusterView, { object }: Workload): boolean {
+  const pod = getTemplatePod(object)
+  return pod.spec.containers.some((container) => closesListenerOnTerm(getUserProfile(cluster, pod, container)))
+}
+
+const CLOSING_ASSUMPTION =
+  'The container stops listening as soon as it gets SIGTERM, and clients do not retry. If it keeps listening, set `closesOnTerm: false` in the images option.'
+
+function adviseOnDroppedRequests({ request, first }: Harm<'failed-requests'>, isStart: boolean, closesEarly: boolean) {
+  const assumption = closesEarly && !isStart ? CLOSING_ASSUMPTION : LISTENING_ASSUMPTION
+  if (isStart)
+    return { assumption, fix: `Make the readinessProbe pass only once port ${request.targetPort} is served.` }
+  if (first.error !== 'reset')
+    return { assumption: `${assumption} Nodes learn of a deleted pod within ${ENDPOINT_REMOVAL_LAG_MS / 1_000}s.` }
+  return {
+    assumption,
+    fix: 'Let requests in progress finish: with a preStop sleep or on SIGTERM, and within the grace period.',
+  }
+}
+
+/** A handler for SIGTERM cannot finish the requests in progress if a shell keeps the signal from it. */
+function adviseOnShell({ assumptions }: ClusterView, { id }: Workload, { first }: Harm<'failed-requests'>) {
+  const shell = assumptions.find(({ object, feature }) => object === id && feature === 'program-shell')
+  if (shell === undefined || first.error !== 'reset') return {}
+  return { assumption: `${shell.assumed} Here, ${shell.detail}. ${shell.override}` }
+}
+
+export const droppedRequests = defineRule({
+  id: 'dropped-requests',
+  summary:
+    'Requests fail because a Service sends them to a pod that has already stopped listening, or is not listening yet.',
+  severity: 'warning',
+  detect: (observation) =>
+    findStartOrStopFailures(observation).map((each) => ({
+      ...each,
+      ...adviseOnDroppedRequests(each.harm, each.isStart, closesListenerEarly(observation.after, each.target)),
+      ...(!each.isStart && adviseOnShell(observation.after, each.target, each.harm)),
+    })),
+  fix: 'Sleep in a preStop hook, so that the pod leaves the Service before it stops.',
+  patches({ harm, target, isStart }) {
+    const patches = isStart ? [] : [...addPreStopSleep(target), ...extendGracePeriod(target)]
+    return harm.first.error === 'reset' ? patches.toReversed() : patches
+  },
+})

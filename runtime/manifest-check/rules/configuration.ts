@@ -1,0 +1,170 @@
+/** Rules for configuration that does not reach running pods, and for data that is lost with a pod. */
+
+import { groupBy } from '#actor-model/base/collections'
+import { parseImageName } from '#api/meta/image-name'
+import { deepEqual } from '#base/collections/equality'
+import type { ApiObject, Deployment } from '#protocol/objects'
+import { listConfiguration } from '#runtime/cluster-state/queries/configuration'
+import { getId, getPodSpec, getTemplatePod, listContainers } from '#runtime/cluster-state/queries/pod-templates'
+import type { Workload } from '#runtime/cluster-state/queries/workloads'
+import { listForwardReferences, variableOrder } from '#runtime/cluster-state/references/containers'
+import { type FactOf, listFacts } from '../observation/facts.ts'
+import type { Observation } from '../observation/observation.ts'
+import { type ClusterView, findStored } from '../queries/objects.ts'
+import { isUsedBy } from '../queries/usage.ts'
+import { type Detection, defineRule } from './rule.ts'
+
+/** Finds the annotation with which Reloader or Wave replaces the workload's pods when `source` changes. */
+function findRolloutTrigger({ object }: Workload, source: ApiObject): string | undefined {
+  const ofPods = (object as Deployment).spec.template?.metadata?.annotations ?? {}
+  const annotations = { ...ofPods, ...object.metadata.annotations }
+  const reloader = `${source.kind.toLowerCase()}.reloader.stakater.com`
+  const isSearchable = source.metadata.annotations?.['reloader.stakater.com/match'] === 'true'
+  const switches = [
+    'reloader.stakater.com/auto',
+    `${reloader}/auto`,
+    'wave.pusher.com/update-on-config-change',
+    ...(isSearchable ? ['reloader.stakater.com/search'] : []),
+  ]
+  const listed = annotations[`${reloader}/reload`]?.split(',').map((name) => name.trim())
+  if (listed?.includes(source.metadata.name)) return `${reloader}/reload`
+  return switches.find((key) => annotations[key] === 'true')
+}
+
+/** Lists the workloads with a pod that the apply did not replace. Such a pod keeps its old environment and token. */
+const listWorkloadsWithOldPods = (observation: Observation): Workload[] =>
+  (listFacts(observation, 'apply').length > 0 ? observation.histories : [])
+    .filter(({ workload, pods }) => workload.pods.some(({ metadata }) => pods.has(metadata.uid)))
+    .map(({ workload }) => workload)
+
+const UNAPPLIED_VARIABLE = {
+  detail: 'env',
+  assumption:
+    'Nothing else restarts the pods. If a Helm chart generates the value, the chart does not reuse the old value through lookup.',
+  fix: 'Keep the old value if it is generated, or if a database has stored it. Otherwise put a hash of the values in the pod annotation checksum/config.',
+}
+const UNAPPLIED_FILE = {
+  detail: 'files',
+  assumption: 'The application does not reload the file while it runs, and nothing else restarts the pods.',
+  fix: 'Put a hash of the files in the pod annotation checksum/config, or use a configMapGenerator of kustomize.',
+}
+
+/** Finds the variables and files that the apply changes without replacing the pods. A changed comment does not count. */
+function findUnappliedSettings({ before, after, description }: Observation, workload: Workload): Detection[] {
+  const pod = getTemplatePod(workload.object)
+  const changed = [...after.get('configmaps'), ...after.get('secrets')].filter(
+    (each) => isUsedBy(each, pod) && !deepEqual(each, findStored(before.cluster, each)),
+  )
+  if (changed.length === 0 || changed.some((each) => findRolloutTrigger(workload, each))) return []
+  const [old = [], current = []] = [before.cluster, after].map((cluster) => listConfiguration(cluster, workload))
+  const alike = groupBy([...old, ...current], ({ origin, text }) => `${origin} ${text.split(/\s+/).join(' ').trim()}`)
+  const differing = alike.filter((all) => ![old, current].every((one) => all.some((each) => one.includes(each)))).flat()
+  return groupBy(differing, ({ kind }) => kind === 'file').map((group) => ({
+    property: 'config-follows',
+    object: workload.id,
+    evidence: [`Changed: ${[...new Set(group.map(({ origin }) => origin))].join(', ')}`],
+    message: `no pod restarts for the change to ${changed.map(getId).join(', ')} in ${description}, so only later pods get it`,
+    ...(group[0].kind === 'file' ? UNAPPLIED_FILE : UNAPPLIED_VARIABLE),
+  }))
+}
+
+function describeStaleFile({ description }: Observation, file: FactOf<'unchanged-file'>): Detection {
+  const { workload, source, container, path, usesSubPath } = file
+  const message = `${path} still has its old content 120s after ${description}`
+  const annotations = Object.keys(workload.pods[0]?.metadata.annotations ?? {})
+  const trigger = findRolloutTrigger(workload, source) ?? annotations.find((key) => key.split('/')[0] === 'checksum')
+  const reason = usesSubPath ? 'mounts it with subPath, which the kubelet never updates' : 'still reads the old content'
+  return {
+    property: 'config-follows',
+    object: workload.id,
+    message,
+    evidence: [`Container ${container} ${reason}`],
+    ...(trigger && {
+      severity: 'info',
+      message: `${message}; the annotation ${trigger} is assumed to cause a rollout`,
+    }),
+  }
+}
+
+export const staleConfiguration = defineRule({
+  id: 'stale-configuration',
+  summary:
+    'A ConfigMap or Secret changes, but the running pods keep the old environment variable or file, because nothing restarts them.',
+  severity: 'warning',
+  detect: (observation) => [
+    ...listWorkloadsWithOldPods(observation).flatMap((workload) => findUnappliedSettings(observation, workload)),
+    ...listFacts(observation, 'unchanged-file').map((file) => describeStaleFile(observation, file)),
+  ],
+  fix: 'Mount the directory without subPath, or put a hash of the configuration in the pod annotation checksum/config.',
+})
+
+/** A token names the UID of its ServiceAccount, and the kubelet renews it only after 48 minutes. */
+export const revokedToken = defineRule({
+  id: 'revoked-token',
+  summary: 'Applying the manifests deletes a ServiceAccount, which invalidates the tokens of its running pods.',
+  severity: 'warning',
+  detect: (observation) =>
+    listWorkloadsWithOldPods(observation).flatMap((workload) => {
+      const { serviceAccountName: name = 'default', volumes = [] } = workload.pods[0]?.spec ?? {}
+      const find = (cluster: ClusterView) =>
+        cluster.get('serviceaccounts', name, { namespace: workload.object.metadata.namespace })
+      const [before, after] = [find(observation.before.cluster), find(observation.after)]
+      const hasToken = volumes.some(({ projected }) => projected?.sources?.some((each) => each.serviceAccountToken))
+      if (!hasToken || before === undefined || before.metadata.uid === after?.metadata.uid) return []
+      return {
+        property: 'config-follows' as const,
+        object: getId(before),
+        workload: workload.id,
+        message: `${observation.description} deletes the ServiceAccount, so the API rejects the tokens of the running pods of ${workload.id}`,
+        evidence: [
+          after === undefined
+            ? 'The ServiceAccount no longer exists'
+            : 'The ServiceAccount was created again, with another UID',
+        ],
+        assumption: 'The application calls the Kubernetes API.',
+      }
+    }),
+  fix: 'Keep the ServiceAccount as an ordinary object. Helm deletes and recreates a hook in each upgrade.',
+})
+
+/** The kubelet expands `$(NAME)` only if the variable is defined earlier, and otherwise leaves the text as it is. */
+export const unexpandedVariable = defineRule({
+  id: 'unexpanded-variable',
+  summary:
+    'An environment variable uses `$(NAME)` to refer to a variable that is defined later in the list, so Kubernetes does not expand the reference.',
+  severity: 'warning',
+  onlyInitialDeployment: true,
+  detect: ({ before }) =>
+    before.workloads.flatMap((workload) =>
+      listContainers(getPodSpec(workload)).flatMap((container) => {
+        const evidence = listForwardReferences(container).map(
+          ({ variable, target }) => `${variable} of container ${container.name} contains the literal text $(${target})`,
+        )
+        if (evidence.length === 0 || container.envFrom?.length) return []
+        const message = 'an environment variable refers to one that is defined after it'
+        return { property: 'config-follows' as const, object: workload.id, message, evidence }
+      }),
+    ),
+  fix: variableOrder.fix,
+})
+
+export const dataNotPersisted = defineRule({
+  id: 'data-not-persisted',
+  summary:
+    'A well-known database image has its PersistentVolumeClaim mounted somewhere other than its data directory, so the data is lost when the pod is replaced.',
+  severity: 'warning',
+  detect: (observation) =>
+    listFacts(observation, 'lost-file').map(({ container, directory, claimPaths, imageVolume }) => ({
+      property: 'recovers' as const,
+      object: observation.job.target ?? '',
+      message: `a file in its data directory ${directory} is gone after ${observation.description}; its claim is mounted at ${claimPaths.join(', ')}`,
+      evidence: [
+        imageVolume === undefined
+          ? `Container ${container.name} has no claim mounted at or above ${directory}`
+          : `The image declares the volume ${imageVolume}, so the runtime mounts an empty directory over that part of the claim`,
+      ],
+      assumption: `${parseImageName(container.image ?? '').path} keeps its data in ${directory}.`,
+      fix: `Mount the claim at ${imageVolume ?? directory}, after copying the data of the running pods.`,
+    })),
+  fix: 'Mount the claim at the data directory, after copying the data of the running pods.',
+})

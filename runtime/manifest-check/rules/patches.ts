@@ -1,0 +1,112 @@
+/** Candidate patches for workloads. Each function returns none where its patch does not apply. */
+
+import type { core } from '#protocol/objects'
+import { getId, getPodSpec } from '#runtime/cluster-state/queries/pod-templates'
+import { listProbedPorts } from '#runtime/cluster-state/queries/ports'
+import { isUndeclaredPort } from '#runtime/cluster-state/queries/undeclared-ports'
+import type { Workload } from '#runtime/cluster-state/queries/workloads'
+import type { SuggestedPatch } from '../observation/types.ts'
+import {
+  type ClusterView,
+  findUnprobedServer,
+  getFewestReplicas,
+  listAutoscalers,
+  supportsRollouts,
+} from '../queries/objects.ts'
+import { listExclusiveVolumes } from '../queries/volumes.ts'
+import type { RulePatch } from './rule.ts'
+
+const patchSpec = ({ id }: Workload, applies: boolean, description: string, spec: object): SuggestedPatch[] =>
+  applies ? [{ object: id, description, patch: { spec } }] : []
+const isDeployment = ({ object }: Workload): boolean => object.kind === 'Deployment'
+const setStrategy = (description: string, strategy: object) => (workload: Workload) =>
+  patchSpec(workload, isDeployment(workload), description, { strategy })
+
+/** A patch for the pod template of the finding's object. */
+export const patchPodSpec = (spec: object): RulePatch => ({ patch: { spec: { template: { spec } } } })
+
+export const disableSurge = setStrategy('Set maxSurge: 0 and maxUnavailable: 1, so that an old pod makes room first.', {
+  type: 'RollingUpdate',
+  rollingUpdate: { maxSurge: 0, maxUnavailable: 1 },
+})
+
+export const useSurgeOnly = setStrategy('Use a RollingUpdate with maxUnavailable: 0.', {
+  type: 'RollingUpdate',
+  rollingUpdate: { maxSurge: 1, maxUnavailable: 0 },
+})
+
+export const useRecreate = setStrategy('Set strategy.type: Recreate, so that the old pod releases the volume first.', {
+  type: 'Recreate',
+  rollingUpdate: null,
+})
+
+export function addReplica(workload: Workload, cluster: ClusterView): SuggestedPatch[] {
+  if (!isDeployment(workload) || listExclusiveVolumes(cluster, workload).length > 0) return []
+  const replicas = getFewestReplicas(cluster, workload) + 1
+  const goal = `${replicas} replicas of ${workload.object.metadata.name}, if the application can run more than one.`
+  const [autoscaler] = listAutoscalers(cluster, workload)
+  if (autoscaler === undefined) return patchSpec(workload, true, `Run ${goal}`, { replicas })
+  const spec = { minReplicas: replicas, ...(autoscaler.spec.maxReplicas < replicas && { maxReplicas: replicas }) }
+  return [{ object: getId(autoscaler), patch: { spec }, description: `Raise minReplicas to keep ${goal}` }]
+}
+
+function patchContainers(
+  workload: Workload,
+  description: string,
+  change: (container: core.Container) => object | undefined,
+  podFields = {},
+) {
+  const containers = getPodSpec(workload)
+    .containers.map((container) => ({ name: container.name, ...change(container) }))
+    .filter((each) => Object.keys(each).length > 1)
+  return patchSpec(workload, supportsRollouts(workload) && containers.length > 0, description, {
+    template: { spec: { containers, ...podFields } },
+  })
+}
+
+export const addStartupProbe = (workload: Workload, cluster: ClusterView) =>
+  patchContainers(workload, 'Add a startupProbe that allows five minutes.', (container) => {
+    if (listProbedPorts(container).some((port) => isUndeclaredPort(cluster, workload, port))) return undefined
+    const probe = container.startupProbe ?? container.livenessProbe
+    return probe && { startupProbe: { ...probe, periodSeconds: 10, failureThreshold: 30 } }
+  })
+
+export function addReadinessProbe(workload: Workload, port: number | string): SuggestedPatch[] {
+  const server = findUnprobedServer(getPodSpec(workload), port)
+  return patchContainers(
+    workload,
+    'Add a readinessProbe, so that the pod joins the Service only when it listens.',
+    ({ name }) => (name === server?.name ? { readinessProbe: { tcpSocket: { port }, periodSeconds: 2 } } : undefined),
+  )
+}
+
+export function addPreStopSleep(workload: Workload): SuggestedPatch[] {
+  // The sleep counts against the grace period, and would use up a short one.
+  const { terminationGracePeriodSeconds: seconds = 30 } = getPodSpec(workload)
+  return patchContainers(
+    workload,
+    'Add a preStop sleep, so that the pod leaves the Service before it stops.',
+    ({ lifecycle }) => (lifecycle?.preStop ? undefined : { lifecycle: { preStop: { sleep: { seconds: 5 } } } }),
+    seconds < 30 ? { terminationGracePeriodSeconds: seconds + 5 } : {},
+  )
+}
+
+export function extendGracePeriod(
+  workload: Workload,
+  terminationGracePeriodSeconds = (getPodSpec(workload).terminationGracePeriodSeconds ?? 30) + 90,
+): SuggestedPatch[] {
+  return patchSpec(
+    workload,
+    supportsRollouts(workload),
+    'Raise terminationGracePeriodSeconds, so that work in progress can finish.',
+    { template: { spec: { terminationGracePeriodSeconds } } },
+  )
+}
+
+export const delayShutdown = (workload: Workload, container: string, seconds: number) =>
+  patchContainers(
+    workload,
+    `Delay the end of ${container} with a preStop sleep, or move it to initContainers with restartPolicy: Always.`,
+    ({ name, lifecycle }) =>
+      name === container && !lifecycle?.preStop ? { lifecycle: { preStop: { sleep: { seconds } } } } : undefined,
+  )

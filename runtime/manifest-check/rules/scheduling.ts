@@ -1,0 +1,220 @@
+/** Rules for pods that are rejected at admission or cannot be scheduled. */
+
+import { getPodClaims } from '#api/storage/pod-claims'
+import { getId, getPodSpec } from '#runtime/cluster-state/queries/pod-templates'
+import { isControlPlaneHost } from '#runtime/cluster-state/topology/control-planes'
+import type { StuckWorkload } from '../observation/facts.ts'
+import { isInitialDeployment } from '../observation/observation.ts'
+import type { Shortage } from '../observation/symptoms.ts'
+import { findPoolForDaemonSet, isAutoscaled } from '../queries/node-pools.ts'
+import {
+  findReferencedObject,
+  getDesiredReplicas,
+  getZone,
+  hasDescribedNodes,
+  listDisruptionBudgets,
+  listSelectedNodes,
+} from '../queries/objects.ts'
+import { disableSurge, useRecreate } from './patches.ts'
+import { type Detection, defineRule, type ObservationWithHarms } from './rule.ts'
+import {
+  CAPACITY_ASSUMPTION,
+  findNodeAssumption,
+  findRestartsOrEvictions,
+  findStuckWorkloads,
+  hasReason,
+  listLivePods,
+  patchWorkload,
+  SHORTAGE_ASSUMPTIONS,
+} from './stuck.ts'
+
+const findUnschedulableWorkloads = (observation: ObservationWithHarms, shortage: Shortage) =>
+  findStuckWorkloads(observation, (stuck) => stuck.shortage === shortage).map(({ harm }) => ({
+    harm,
+    assumption: findNodeAssumption(harm.stuck) ?? findReplacementAssumption(harm.stuck),
+  }))
+
+/** With an autoscaler, the run itself has shown whether a node is added. */
+function findReplacementAssumption({ stage, cluster }: StuckWorkload): string | undefined {
+  if (stage !== 'node-loss' || isAutoscaled(cluster)) return undefined
+  return 'No node is added to replace the lost one.'
+}
+
+export const unreachableWebhook = defineRule({
+  id: 'webhook',
+  summary:
+    'An admission webhook cannot be called, so no pod can be created. Often the webhook blocks the creation of its own pods.',
+  severity: 'error',
+  detect: (observation) =>
+    findStuckWorkloads(observation, ({ rejectedBy }) => rejectedBy === 'webhook').flatMap(({ harm }) => {
+      const { failedWebhook } = harm.stuck
+      return failedWebhook ? { harm, object: getId(failedWebhook.configuration), failed: failedWebhook.webhook } : []
+    }),
+  fix: "Exempt the webhook's own namespace with a namespaceSelector, or set failurePolicy: Ignore.",
+  patches({ harm, failed: { name, clientConfig, namespaceSelector } }) {
+    const { namespace } = clientConfig.service ?? harm.stuck.workload.object.metadata
+    const exemption = { key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: [namespace] }
+    const matchExpressions = [...(namespaceSelector?.matchExpressions ?? []), exemption]
+    const description = `Exempt the namespace ${namespace} with a namespaceSelector.`
+    return [{ patch: { webhooks: [{ name, namespaceSelector: { matchExpressions } }] }, description }]
+  },
+})
+
+export const quotaRejection = defineRule({
+  id: 'quota',
+  summary: 'A ResourceQuota rejects a pod.',
+  severity: 'error',
+  detect: (observation) => findStuckWorkloads(observation, ({ rejectedBy }) => rejectedBy === 'quota'),
+  fix: 'Raise the ResourceQuota, and set the requests and limits that it covers.',
+  patches: patchWorkload(disableSurge),
+})
+
+export const admissionRejection = defineRule({
+  id: 'admission',
+  summary: 'The API server rejects a pod, for example because of Pod Security or a missing ServiceAccount.',
+  severity: 'error',
+  detect: (observation) => findStuckWorkloads(observation, ({ rejectedBy }) => rejectedBy === 'admission'),
+  fix: 'Change the pod template, or create the missing object that the admission error names.',
+})
+
+export const multiAttach = defineRule({
+  id: 'multi-attach',
+  summary: 'A pod cannot start, because its volume is still in use by another pod or attached to another node.',
+  severity: 'error',
+  detect: (observation) => findUnschedulableWorkloads(observation, 'multi-attach'),
+  fix: 'Use the Recreate strategy with one replica, or a StatefulSet with a volume per pod.',
+  patches: patchWorkload(useRecreate),
+})
+
+export const volumeNodeConflict = defineRule({
+  id: 'volume-topology',
+  summary: "No schedulable node can reach a pod's volume.",
+  severity: 'error',
+  detect: (observation) =>
+    findUnschedulableWorkloads(observation, 'volume-topology').map((detection) => {
+      const { recoversWithRemedy } = detection.harm.stuck
+      if (recoversWithRemedy === undefined) return detection
+      return recoversWithRemedy
+        ? { ...detection, fix: 'Keep a spare node in each zone that has a volume.', recoversWithFix: true }
+        : { ...detection, fix: 'Use storage that other nodes can reach.' }
+    }),
+  fix: 'Keep a spare node where the volume is, or use replicated storage.',
+})
+
+export const unboundClaim = defineRule({
+  id: 'unbound-claim',
+  summary: 'A pod waits for a PersistentVolumeClaim or ResourceClaim that is missing or gets no volume.',
+  severity: 'error',
+  detect: (observation) =>
+    findUnschedulableWorkloads(observation, 'unbound-claim').flatMap(({ harm }): Detection[] => {
+      const { cluster, reasons, workload } = harm.stuck
+      if (reasons.has('ResourceClaimMissing'))
+        return [{ harm, fix: 'Add the ResourceClaim or ResourceClaimTemplate that spec.resourceClaims names.' }]
+      const missing = listLivePods(harm.stuck)
+        .flatMap(getPodClaims)
+        .map(({ name }) => name)
+        .filter((name) => !findReferencedObject(cluster, 'pvc', name, workload.object.metadata.namespace))
+      return missing.length === 0
+        ? [{ harm }]
+        : missing.map((name) => ({ harm, detail: `PersistentVolumeClaim ${name}` }))
+    }),
+  fix: 'Add the claim, or a StorageClass or PersistentVolume that satisfies it.',
+})
+
+export const unsatisfiablePlacement = defineRule({
+  id: 'placement',
+  summary: 'Anti-affinity, a host port or a spread constraint leaves no node for a pod.',
+  severity: 'error',
+  detect: (observation) => findUnschedulableWorkloads(observation, 'placement'),
+  fix: 'Relax the anti-affinity, host port or spread constraint, or provide more nodes (--nodes).',
+  patches: patchWorkload(disableSurge),
+})
+
+export const insufficientCapacity = defineRule({
+  id: 'capacity',
+  summary: 'No node has room for the resource requests of a pod.',
+  severity: 'error',
+  detect: (observation) =>
+    findUnschedulableWorkloads(observation, 'capacity').map((detection) =>
+      hasDescribedNodes(detection.harm.stuck.cluster)
+        ? { ...detection, fix: 'Lower the resource requests, or add nodes.' }
+        : detection,
+    ),
+  fix: 'Lower the resource requests, or describe your cluster with --nodes and the capacity option.',
+  patches: patchWorkload(disableSurge),
+})
+
+/** A DaemonSet that selects no node counts as ready, although nothing runs. */
+function findDaemonSetsWithoutNodes({ before, after }: ObservationWithHarms): Detection[] {
+  return before.workloads
+    .filter((workload) => workload.object.kind === 'DaemonSet' && getDesiredReplicas(workload) === 0)
+    .map((workload): Detection => {
+      const { nodeSelector, affinity, tolerations } = getPodSpec(workload)
+      const pool = findPoolForDaemonSet(after, workload)
+      // The autoscaler adds no node for a DaemonSet, so this one rightly waits until other pods need the pool.
+      if (pool !== undefined)
+        return {
+          property: 'ready',
+          object: workload.id,
+          severity: 'info',
+          message: `runs only in pool ${pool}, which has no node now, so its pods were not checked`,
+          evidence: [],
+          fix: `To check it, give the pool ${pool} a size of 1.`,
+        }
+      const constraints = JSON.stringify({ nodeSelector, nodeAffinity: affinity?.nodeAffinity, tolerations })
+      return {
+        property: 'ready',
+        object: workload.id,
+        message: `runs on 0 of ${after.get('nodes').length} nodes, so its pods were not checked`,
+        evidence: [`No node admits a pod with ${constraints}`],
+        assumption: SHORTAGE_ASSUMPTIONS['node-selection'],
+      }
+    })
+}
+
+/** Returns advice for a workload that selects no worker outside the lost node or zone. */
+function adviseOnPinning({ stage, cluster, workload }: StuckWorkload, lost: string | undefined): string | undefined {
+  if (stage !== 'node-loss') return undefined
+  const workers = listSelectedNodes(cluster, workload)
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => !isControlPlaneHost(name))
+  const isPinned = workers.length > 0 && workers.every((name) => name === lost || getZone(cluster, name) === lost)
+  return isPinned
+    ? `The node selector or node affinity pins all replicas to ${lost}. Let it match nodes elsewhere too.`
+    : undefined
+}
+
+export const noMatchingNode = defineRule({
+  id: 'node-selection',
+  summary: 'No node has the labels that a pod asks for, or it does not tolerate their taints.',
+  severity: 'error',
+  detect: (observation) => [
+    ...findUnschedulableWorkloads(observation, 'node-selection').map((detection) => ({
+      ...detection,
+      fix: adviseOnPinning(detection.harm.stuck, observation.job.target),
+    })),
+    ...(isInitialDeployment(observation) ? findDaemonSetsWithoutNodes(observation) : []),
+  ],
+  fix: 'Correct the node selector and tolerations, or describe your nodes with the nodePools option.',
+})
+
+export const preemptions = defineRule({
+  id: 'preemptions',
+  summary: 'The scheduler preempts the pods of a workload to make room for pods with a higher priority.',
+  severity: 'error',
+  supersedes: ['capacity', 'placement', 'node-selection'],
+  detect: (observation) => [
+    ...findStuckWorkloads(observation, (stuck) => hasReason(stuck, 'PreemptionByScheduler')).map(({ harm }) => ({
+      harm,
+      assumption: findNodeAssumption({ cluster: harm.stuck.cluster, shortage: 'capacity' }),
+    })),
+    ...findRestartsOrEvictions(observation, 'PreemptionByScheduler').map((harm): Detection => {
+      const { pod } = harm.first
+      // A pod that was given a lower priority and no budget is meant to make room.
+      const isIntended = pod.spec.priorityClassName && listDisruptionBudgets(observation.after, pod).length === 0
+      if (isIntended) return { harm, severity: 'info', message: `${harm.message}, as its PriorityClass allows` }
+      return { harm, assumption: CAPACITY_ASSUMPTION }
+    }),
+  ],
+  fix: 'Give the workload a PriorityClass at least as high as those of the other workloads.',
+})

@@ -1,0 +1,320 @@
+/** Rules for scheduled pods that do not start, become ready or keep running. */
+
+import { API_SERVICE_KEY, toServiceEnvVars } from '#machines/node/kubelet/pod/service-env'
+import { getDisabledVolumeError } from '#machines/node/kubelet/pod/sync-pod'
+import { objectKey, type Pod, type StatefulSet } from '#protocol/objects'
+import { getArguments, getId, getPodSpec, listContainers } from '#runtime/cluster-state/queries/pod-templates'
+import { getContainerStatuses, getController } from '#runtime/cluster-state/queries/workloads'
+import { listFacts, type StuckWorkload } from '../observation/facts.ts'
+import type { Harm } from '../observation/harm.ts'
+import { isInitialDeployment } from '../observation/observation.ts'
+import { IMAGE_PULL_REASONS, listEvidence } from '../observation/symptoms.ts'
+import { findUnpublishedPeerService, listMissingConfiguration } from '../queries/dependencies.ts'
+import { type ClusterView, countRestarts, supportsRollouts } from '../queries/objects.ts'
+import { hasExitedOnCall } from '../queries/programs.ts'
+import { addStartupProbe, patchPodSpec } from './patches.ts'
+import { type Detection, defineRule, type ObservationWithHarms } from './rule.ts'
+import {
+  CAPACITY_ASSUMPTION,
+  findRestartsOrEvictions,
+  findStuckWorkloads,
+  hasCrashed,
+  hasPod,
+  hasReason,
+  isPatchable,
+  listCrashEvidence,
+  listLivePods,
+  patchWorkload,
+} from './stuck.ts'
+
+/** The rules that also match, as a side effect, when a container is killed or cannot start. */
+const SIDE_EFFECT_RULE_IDS = ['crash', 'restarts', 'readiness-probe', 'init-container', 'unfinished']
+
+export const outOfMemory = defineRule({
+  id: 'out-of-memory',
+  summary: 'A container is killed because it uses more memory than its limit.',
+  severity: 'error',
+  supersedes: [...SIDE_EFFECT_RULE_IDS, 'liveness-probe'],
+  detect: (observation) => findStuckWorkloads(observation, (stuck) => hasReason(stuck, 'OOMKilled')),
+  fix: 'Raise resources.limits.memory.',
+})
+
+export const evictedByKubelet = defineRule({
+  id: 'evicted',
+  summary: 'The kubelet evicts a pod because the pod or its node has run out of memory or disk space.',
+  severity: 'error',
+  supersedes: SIDE_EFFECT_RULE_IDS,
+  detect: (observation) => [
+    ...findStuckWorkloads(observation, (stuck) => hasReason(stuck, 'Evicted', 'TerminationByKubelet')),
+    ...findRestartsOrEvictions(observation, 'TerminationByKubelet').map((harm) => ({
+      harm,
+      assumption: CAPACITY_ASSUMPTION,
+    })),
+  ],
+  fix: 'Raise the requests and limits of the resource that ran out.',
+})
+
+export const missingConfiguration = defineRule({
+  id: 'missing-configuration',
+  summary: 'A pod needs a ConfigMap or Secret, or a key of one, that does not exist.',
+  severity: 'error',
+  supersedes: ['runs-as-root'],
+  detect: (observation) =>
+    findStuckWorkloads(observation, (stuck) => hasReason(stuck, 'CreateContainerConfigError', 'FailedMount')).flatMap(
+      ({ harm }) => {
+        const missing = listLivePods(harm.stuck).flatMap((pod) => listMissingConfiguration(pod, harm.stuck.cluster))
+        return [...new Map(missing.map((each) => [each.detail, each.nearest]))].map(([detail, nearest]) => ({
+          harm,
+          detail,
+          evidence: [
+            `There is no ${detail}${nearest === undefined ? '' : `; the nearest name is ${nearest}`}`,
+            ...harm.evidence,
+          ],
+        }))
+      },
+    ),
+  fix: 'Correct the name, or add the object or key to your manifests. If it is created elsewhere, pass --assume-missing.',
+})
+
+const hasDisabledVolume = (pod: Pod, { reader }: ClusterView): boolean =>
+  getDisabledVolumeError({ pod }, reader.profile.features) !== undefined
+
+export const disabledVolume = defineRule({
+  id: 'disabled-volume',
+  summary: 'A pod has a gitRepo volume, which the kubelet of this Kubernetes version does not mount.',
+  severity: 'error',
+  detect: (observation) =>
+    findStuckWorkloads(observation, (stuck) => hasReason(stuck, 'FailedMount') && hasPod(stuck, hasDisabledVolume)),
+  fix: 'Replace the gitRepo volume with an emptyDir, and clone the repository in an init container. The feature gate GitRepoVolumeDriver cannot be enabled from Kubernetes 1.36 on.',
+})
+
+/** Whether a container has `runAsNonRoot`, while `runAsUser` is unset or 0. */
+const mayRunAsRoot = ({ spec }: Pod): boolean =>
+  listContainers(spec)
+    .map(({ securityContext }) => ({ ...spec.securityContext, ...securityContext }))
+    .some(({ runAsNonRoot, runAsUser = 0 }) => runAsNonRoot && runAsUser === 0)
+
+export const runsAsRoot = defineRule({
+  id: 'runs-as-root',
+  summary: 'A container has runAsNonRoot, but its user is root.',
+  severity: 'error',
+  detect: (observation) =>
+    findStuckWorkloads(
+      observation,
+      (stuck) => hasReason(stuck, 'CreateContainerConfigError') && hasPod(stuck, mayRunAsRoot),
+    ),
+  fix: 'Set securityContext.runAsUser to a non-zero ID.',
+})
+
+export const imagePullFailure = defineRule({
+  id: 'image-pull',
+  summary: 'An image cannot be pulled.',
+  severity: 'error',
+  detect: (observation) => findStuckWorkloads(observation, (stuck) => hasReason(stuck, ...IMAGE_PULL_REASONS)),
+  fix: 'Correct the image name or imagePullPolicy.',
+})
+
+/** Whether the kubelet has killed a container with a liveness or startup probe, or still waits for a startup probe. */
+function failsLivenessOrStartup(pod: Pod, cluster: ClusterView): boolean {
+  const wasKilled = cluster
+    .events({ namespace: pod.metadata.namespace })
+    .some(({ reason, involvedObject }) => reason === 'Killing' && involvedObject.uid === pod.metadata.uid)
+  const isStarting = (name: string) =>
+    getContainerStatuses(pod).some(
+      (each) => each.name === name && each.state?.running && !each.started && each.restartCount === 0,
+    )
+  return listContainers(pod.spec).some(
+    ({ name, livenessProbe, startupProbe }) =>
+      ((livenessProbe ?? startupProbe) && wasKilled) || (startupProbe && isStarting(name)),
+  )
+}
+
+export const failingLivenessProbe = defineRule({
+  id: 'liveness-probe',
+  summary: 'A liveness or startup probe fails, so the kubelet restarts the container.',
+  severity: 'error',
+  supersedes: [...SIDE_EFFECT_RULE_IDS, 'ordered-start', 'unpublished-peers'],
+  dependsOnProgram: true,
+  detect: (observation) =>
+    findStuckWorkloads(observation, (stuck) => hasReason(stuck, 'Unhealthy') && hasPod(stuck, failsLivenessOrStartup)),
+  fix: "Correct the probe's port and path, or allow more time.",
+  patches: patchWorkload(addStartupProbe),
+})
+
+/** If the log shows the value of a Service's `NAME_PORT` variable, the program may have taken it for a setting. */
+function adviseOnServiceLink({ cluster, workload, lastLog }: StuckWorkload): string | undefined {
+  if (getPodSpec(workload).enableServiceLinks === false) return undefined
+  const link = cluster
+    .get('services', { namespace: workload.object.metadata.namespace })
+    .filter((service) => objectKey(service) !== API_SERVICE_KEY)
+    .flatMap((service) => toServiceEnvVars(service).map((variable) => ({ ...variable, service })))
+    .find(({ key, value }) => key.endsWith('_PORT') && value.includes('://') && lastLog?.line.includes(value))
+  return link && `Set enableServiceLinks: false. The kubelet sets ${link.key} to the address of ${getId(link.service)}.`
+}
+
+export const containerCrash = defineRule({
+  id: 'crash',
+  summary: 'A container exits with an error, or keeps exiting.',
+  severity: 'error',
+  supersedes: ['restarts', 'ordered-start', 'unpublished-peers', 'readiness-probe', 'init-container', 'unfinished'],
+  dependsOnProgram: true,
+  detect: (observation) =>
+    findStuckWorkloads(observation, hasCrashed).map(({ harm }) => ({
+      harm,
+      evidence: listCrashEvidence(harm.stuck),
+      fix: adviseOnServiceLink(harm.stuck),
+    })),
+  fix: 'Correct the command. If the real container does not exit, describe its behaviour in the images option.',
+  patches: ({ harm, fix }) =>
+    fix && isPatchable(harm.stuck) && supportsRollouts(harm.stuck.workload)
+      ? [patchPodSpec({ enableServiceLinks: false })]
+      : [],
+})
+
+function findEarlyRestarts({ before }: ObservationWithHarms): Detection[] {
+  return before.workloads.flatMap((workload) => {
+    const count = workload.pods.reduce((sum, pod) => sum + countRestarts(pod), 0)
+    const hasFailed = [
+      ...listFacts(before, 'stuck').map(({ id }) => id),
+      ...listFacts(before, 'failed-hook').map(({ object }) => object),
+    ]
+    if (count === 0 || hasFailed.includes(workload.id)) return []
+    return {
+      property: 'ready',
+      severity: 'warning',
+      object: workload.id,
+      message: `became ready only after ${count} container restarts`,
+      evidence: listEvidence(before.cluster, workload, 0),
+      fix: 'Wait for dependencies in an init container, or give the container more time with a startupProbe.',
+    }
+  })
+}
+
+/**
+ * Whether a long-running container exited with code 0. Only failures after a successful start count, because during
+ * start-up the reason `Completed` may come from an init container.
+ */
+const hasServerExited = (stuck: StuckWorkload): boolean =>
+  hasReason(stuck, 'Completed') &&
+  ['look-ahead', 'control-run'].includes(stuck.stage) &&
+  stuck.workload.object.kind !== 'Job'
+
+/** New pods that exit until a declared dependency is back get a warning, as they do in the first deployment. */
+function describeRestarts(observation: ObservationWithHarms, harm: Harm<'disturbance'>): Detection {
+  const { histories, after } = observation
+  const isStuck = listFacts(observation, 'stuck').some(({ id }) => id === harm.object)
+  const { workload, disturbances = [] } = histories.find((each) => each.workload.id === harm.object) ?? {}
+  const isNew = ({ metadata }: Pod) => !workload?.pods.some((each) => each.metadata.uid === metadata.uid)
+  const restarted = disturbances.filter(({ reason }) => reason === 'Restarted').map(({ pod }) => pod)
+  if (isStuck || !restarted.every((pod) => isNew(pod) && hasExitedOnCall(after, pod))) return { harm }
+  return {
+    harm,
+    severity: 'warning',
+    fix: 'Add an init container that waits for the services that are listed in dependsOn.',
+  }
+}
+
+export const containerRestarts = defineRule({
+  id: 'restarts',
+  summary:
+    'The containers of a workload restart before they first become ready, or while another part of the cluster is disrupted.',
+  severity: 'error',
+  dependsOnProgram: true,
+  detect: (observation) => [
+    ...findRestartsOrEvictions(observation, 'Restarted').map((harm) => describeRestarts(observation, harm)),
+    ...findStuckWorkloads(observation, hasServerExited).map(({ harm }) => ({
+      harm,
+      fix: 'Keep the main process running.',
+    })),
+    ...(isInitialDeployment(observation) ? findEarlyRestarts(observation) : []),
+  ],
+  fix: 'Make the application and its liveness probe tolerate the absence of other services.',
+})
+
+/** The commands that must succeed before the pod is ready. */
+function listReadinessCommands(pod: Pod): string[] {
+  const { containers, initContainers = [] } = pod.spec
+  const isRunning = ({ name }: { readonly name: string }) =>
+    getContainerStatuses(pod).some((each) => each.name === name && each.state?.terminated?.exitCode !== 0)
+  return [
+    ...containers.flatMap(({ readinessProbe }) => readinessProbe?.exec?.command ?? []),
+    ...initContainers.filter(isRunning).flatMap(getArguments),
+  ]
+}
+
+/** Whether the pod looks for a peer, such as `db-1.db` or `db-$i.db`, that its StatefulSet has not created yet. */
+function awaitsLaterPeer(pod: Pod, { reader }: ClusterView): boolean {
+  const { kind, name = '' } = getController(pod) ?? {}
+  if (kind !== 'StatefulSet') return false
+  const owner = reader.find('statefulsets.apps', name, pod.metadata.namespace) as StatefulSet | undefined
+  const isHeldBack =
+    owner?.spec.podManagementPolicy === 'OrderedReady' && (owner.status?.replicas ?? 0) < (owner.spec.replicas ?? 1)
+  const peer = new RegExp(String.raw`\b${name}-(?:[1-9]\d*|\$[({]?\w+[)}]?)\.`)
+  return isHeldBack && listReadinessCommands(pod).some((text) => peer.test(text))
+}
+
+const failsReadinessProbe = (stuck: StuckWorkload): boolean =>
+  hasReason(stuck, 'Unhealthy') &&
+  hasPod(stuck, (pod) =>
+    getContainerStatuses(pod).some(({ state, started, ready }) => state?.running && started && !ready),
+  )
+const isWaitingForProbeOrInit = (stuck: StuckWorkload): boolean =>
+  failsReadinessProbe(stuck) || hasReason(stuck, 'InitContainerRunning')
+
+export const orderedReadyDeadlock = defineRule({
+  id: 'ordered-start',
+  summary: 'The first pod of an OrderedReady StatefulSet waits for a peer that is created only after it is ready.',
+  severity: 'error',
+  supersedes: ['readiness-probe', 'init-container'],
+  dependsOnProgram: true,
+  detect: (observation) =>
+    findStuckWorkloads(observation, (stuck) => isWaitingForProbeOrInit(stuck) && hasPod(stuck, awaitsLaterPeer)),
+  fix: 'Set podManagementPolicy: Parallel. The field is immutable, so first delete the StatefulSet with --cascade=orphan, and then apply it again.',
+})
+
+export const unpublishedPeers = defineRule({
+  id: 'unpublished-peers',
+  summary: 'Pods wait for each other through a headless Service that lists only ready pods.',
+  severity: 'error',
+  supersedes: ['ordered-start', 'readiness-probe', 'init-container'],
+  detect: (observation) =>
+    findStuckWorkloads(observation, isWaitingForProbeOrInit).flatMap(({ harm }) => {
+      const [service] = listLivePods(harm.stuck).flatMap(
+        (pod) => findUnpublishedPeerService(harm.stuck.cluster, pod, listReadinessCommands(pod)) ?? [],
+      )
+      return service ? { harm, object: getId(service) } : []
+    }),
+  fix: 'Set publishNotReadyAddresses: true, so that the pods can find each other before they are ready.',
+  patches: () => [{ patch: { spec: { publishNotReadyAddresses: true } } }],
+})
+
+export const failingReadinessProbe = defineRule({
+  id: 'readiness-probe',
+  summary: 'A container runs, but its readiness probe keeps failing.',
+  severity: 'error',
+  dependsOnProgram: true,
+  detect: (observation) => findStuckWorkloads(observation, failsReadinessProbe),
+  fix: "Correct the readiness probe's port, path or command.",
+})
+
+export const stuckInitContainer = defineRule({
+  id: 'init-container',
+  summary: 'An init container does not finish.',
+  severity: 'error',
+  dependsOnProgram: true,
+  detect: (observation) => findStuckWorkloads(observation, (stuck) => hasReason(stuck, 'InitContainerRunning')),
+  fix: 'Add the Service, Job or other object that the init container waits for to your manifests, or correct its command.',
+})
+
+const keepsRunning = (stuck: StuckWorkload): boolean =>
+  hasReason(stuck, 'DeadlineExceeded') || hasPod(stuck, ({ status }) => status?.phase === 'Running')
+
+export const unfinishedJob = defineRule({
+  id: 'unfinished',
+  summary: 'A Job never completes, because one of its containers keeps running.',
+  severity: 'error',
+  dependsOnProgram: true,
+  detect: (observation) =>
+    findStuckWorkloads(observation, (stuck) => stuck.workload.object.kind === 'Job' && keepsRunning(stuck)),
+  fix: 'Make every container exit; a sidecar belongs in initContainers with restartPolicy: Always. For a long Job, raise check.timeout.',
+})

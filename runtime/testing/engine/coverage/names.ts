@@ -1,0 +1,523 @@
+/**
+ * Detects misspelled names in a test. A condition about an object that never existed often passes by accident:
+ * `deployment('wbe').replicas < 3` is always true.
+ *
+ * A problem has `mayBeUnreached` if its name shows no sign of a typo, so that a longer run might have used it. Such a
+ * problem is not reported beside a failure. A fork is a copy of the cluster that the test has made.
+ */
+
+import { uniqueBy } from '#actor-model/base/collections'
+import { findSimilarName } from '#actor-model/base/nearest'
+import type { ResourceInfo } from '#api/schema/schema'
+import { findNearestName } from '#base/collections/nearest'
+import { PROGRAM_START_TOPIC } from '#machines/container/node-process/observation'
+import type { MvccStore } from '#machines/control-plane/etcd/mvcc/store'
+import { getStoreGeneration } from '#machines/control-plane/etcd/mvcc/store'
+import { toEtcdKey } from '#machines/control-plane/kube-apiserver/storage/etcd-keys'
+import { type ApiObject, type Secret, toNamespacedKey } from '#protocol/objects'
+import { USED_STUB_TOPIC } from '#runtime/actor-system/engines/xstate/stub'
+import { Emitter } from '#runtime/actor-system/observers'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { QueryListener } from '#runtime/cluster/waits/tracked-queries'
+import type { Selection } from '#runtime/cluster-state/names/selection'
+import {
+  createObjectHistory,
+  listStoredVersions,
+  type ObjectHistory,
+} from '#runtime/cluster-state/queries/object-history'
+import { findRemovedObject } from '#runtime/cluster-state/queries/objects'
+import { findReleaseOfSecretId } from '#runtime/cluster-state/queries/release-view'
+import { isControlPlaneHost } from '#runtime/cluster-state/topology/control-planes'
+import { describeFault, type Fault, getAnyTrigger, getFaultBehaviour } from '#runtime/faults/kinds'
+import type { FaultState } from '#runtime/faults/schedule'
+import type { RequirementProblem, WarningInput } from '../verdict.ts'
+import {
+  explainUnstartedProgram,
+  findImageUse,
+  hasSimilarImage,
+  listHookImageUses,
+  listImageUses,
+  suggestImage,
+  TEMPLATE_RESOURCES,
+} from './image-uses.ts'
+import { formatId, type NamedObject, Reads } from './reads.ts'
+import {
+  describeUnmatchedSelector,
+  formatSelectorId,
+  listStoredLabels,
+  type StoredLabels,
+  toSelectorQuery,
+  type UnmatchedSelector,
+} from './selectors.ts'
+
+/**
+ * The result of checking that a part of a test had an effect: for example, that the name of an object, fault target or
+ * webhook matched something, or that traffic was sent. `problem` is set if the check failed. It makes the test
+ * inconclusive, unless it has the ID of a warning.
+ */
+export interface CoverageCheck {
+  readonly id: string
+  readonly problem: RequirementProblem | undefined
+}
+
+/** The names that a finished run has used, and the objects that existed during the run. */
+export interface RunNames {
+  readonly checks: readonly CoverageCheck[]
+  readonly missingObjects: readonly NamedObject[]
+  /** The etcd key of every object that ever existed. */
+  readonly objectKeys: readonly string[]
+  readonly unmatchedSelectors: readonly UnmatchedSelector[]
+  readonly storedLabels: readonly StoredLabels[]
+}
+
+const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
+
+/**
+ * Listens to the queries of a run, on its cluster and the forks. It passes them on to the condition that is being
+ * evaluated, and checks at the end that each name has matched something.
+ */
+export class NameTracker implements QueryListener<Cluster> {
+  /** The tested cluster and its forks. */
+  readonly clusters: Cluster[] = []
+  /** What the condition of each `runUntil` has read. */
+  readonly waits: Reads[] = []
+  /** Receives the queries of the condition that is being evaluated. */
+  reads: Reads | undefined
+  /** The queried objects that were never found, by ID. The value becomes `undefined` once a query finds the object. */
+  private readonly objects = new Map<string, NamedObject | undefined>()
+  private readonly lastQueries = new Map<string, NamedObject & { readonly id: string }>()
+  /** The same for label selectors. The value becomes `undefined` once a query finds an object. */
+  private readonly selectors = new Map<string, { resource: ResourceInfo; selection: Selection } | undefined>()
+  /** For each scripted fault or repair, why its target was not found, or `undefined` if it was found. */
+  private readonly faultTargetProblems = new Map<string, string | undefined>()
+  /** The etcd store before each compaction, kept so that every past version of every object can be looked up. */
+  private readonly earlierStores: MvccStore[] = []
+  private readonly cleanups: (() => void)[] = []
+
+  /** The tracker of an enclosing test, such as the scenario that calls a matcher. Queries are forwarded to it. */
+  private readonly outer: QueryListener<Cluster> | undefined
+  private readonly newClusters = new Emitter<[Cluster]>()
+
+  constructor(cluster: Cluster) {
+    this.outer = cluster.queries.listener
+    this.onFork(cluster)
+  }
+
+  /** Calls `listener` with the tested cluster, and later with each fork, so that a monitor can observe them all. */
+  forEachCluster(listener: (cluster: Cluster) => void): void {
+    this.newClusters.subscribe(listener)
+    for (const cluster of this.clusters) listener(cluster)
+  }
+
+  /** Starts to track the queries of a cluster, and to keep the history of its objects that etcd is about to lose. */
+  onFork(cluster: Cluster): void {
+    const previous = cluster.queries.listener
+    let { store } = cluster.reader
+    const keepHistory = (): void => {
+      const current = cluster.reader.store
+      const hasLostHistory =
+        current?.compactRevision !== store?.compactRevision || getStoreGeneration(current) !== getStoreGeneration(store)
+      if (store !== undefined && hasLostHistory) this.earlierStores.push(store)
+      store = current
+    }
+    const stopObserving = cluster.clock.addObserver(keepHistory)
+    cluster.queries.listener = this
+    this.clusters.push(cluster)
+    this.newClusters.emit(cluster)
+    // A compaction is no write, so the last one may not have called the observer.
+    this.cleanups.push(keepHistory, stopObserving, () => {
+      cluster.queries.listener = previous
+    })
+  }
+
+  /** Calls `evaluate`, a condition on `cluster`, and sends the queries that it makes meanwhile to `reads`. */
+  track(reads: Reads, cluster: Cluster, evaluate: () => boolean | undefined): boolean | undefined {
+    const { reads: outer } = this
+    this.reads = reads
+    try {
+      return reads.track(evaluate, (object) => this.wasRemoved(cluster, object))
+    } finally {
+      this.reads = outer
+    }
+  }
+
+  /** Starts to record the reads of a `runUntil`. Returns the condition to call in place of `evaluate`, and its reads. */
+  onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, Reads] {
+    const reads = new Reads(cluster, 'wait', name)
+    this.waits.push(reads)
+    return [() => this.track(reads, cluster, evaluate), reads]
+  }
+
+  /**
+   * Notes whether a query has found its object. A list names only its namespace. `exempt` marks a query such as
+   * `exists`, which may rightly name an object that never existed.
+   */
+  onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void {
+    const scope = resource.namespaced ? namespace : undefined
+    const id = name === undefined ? undefined : this.formatIdCached(resource, scope, name)
+    this.reads?.onQuery(resource, id, outcome === 'exempt')
+    if (this.outer !== undefined) return this.outer.onQuery(resource, namespace, name, outcome)
+    if (name === undefined || id === undefined) {
+      if (scope !== undefined)
+        this.recordMissingObject({ resource: this.resolveResource('namespaces'), namespace: undefined, name: scope })
+      return
+    }
+    if (outcome === 'found') this.objects.set(id, undefined)
+    if (outcome === 'missing') this.recordMissingObject({ resource, namespace: scope, name })
+  }
+
+  /** Notes whether a list with a label selector had an item, so that `checkQueries` can report a misspelled label. */
+  onLabelQuery(resource: ResourceInfo, selection: Selection, hasMatched: boolean): void {
+    if (this.outer !== undefined) return this.outer.onLabelQuery(resource, selection, hasMatched)
+    const id = formatSelectorId(resource, selection)
+    if (hasMatched) this.selectors.set(id, undefined)
+    else if (!this.selectors.has(id)) this.selectors.set(id, { resource, selection })
+  }
+
+  /** A condition repeats its queries after each write. They get the same string, which V8 need not hash again. */
+  private formatIdCached(resource: ResourceInfo, namespace: string | undefined, name: string): string {
+    const last = this.lastQueries.get(name)
+    if (last?.resource === resource && last.namespace === namespace) return last.id
+    const id = formatId({ resource, namespace, name })
+    this.lastQueries.set(name, { resource, namespace, name, id })
+    return id
+  }
+
+  /** Notes a fault of the script for `checkFaults`. `problem` says why its target, such as a node, was not found. */
+  onFaultNames(fault: Fault, problem: string | undefined): void {
+    if (this.outer !== undefined) return this.outer.onFaultNames(fault, problem)
+    this.recordFaultTarget(describeFault(fault), problem)
+  }
+
+  /** Returns the names as plain data, so that a model can combine those of its paths without keeping their clusters. */
+  summarize(): RunNames {
+    const objectKeys = new Set<string>()
+    for (const { keys } of this.stores) for (const key of keys.keys()) objectKeys.add(key)
+    const unmatchedSelectors = [...this.selectors.values()]
+      .filter((unmatched) => unmatched !== undefined)
+      .map(({ resource, selection: { namespace, selector } }) => ({
+        resource,
+        namespace,
+        labelSelector: selector?.labelSelector ?? '',
+      }))
+    return {
+      checks: [...this.checkQueries(), ...this.checkDeclarations()],
+      missingObjects: [...this.objects.values()].filter((missing) => missing !== undefined),
+      objectKeys: [...objectKeys],
+      unmatchedSelectors,
+      storedLabels: listStoredLabels(this.stores),
+    }
+  }
+
+  stop(): void {
+    for (const cleanup of this.cleanups.splice(0)) cleanup()
+  }
+
+  /** Checks that each object and label that the test has asked for has existed at some time of the run. */
+  checkQueries(): CoverageCheck[] {
+    return [
+      ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
+      ...[...this.selectors].map(([id, unmatched]) => {
+        if (unmatched === undefined) return createNameCheck(id)
+        const { resource, selection } = unmatched
+        return checkSelectorMatched(resource, selection, this.listVersions(resource))
+      }),
+    ]
+  }
+
+  /** Checks that each fault, webhook function, stub and container profile of the test has been used. */
+  checkDeclarations(): CoverageCheck[] {
+    return [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]
+  }
+
+  /**
+   * Lists the namespaces that have ever had an object of a resource. If a condition has only seen an empty list, its
+   * warning names them, because the condition may list the wrong namespace.
+   */
+  listNamespacesWith(resource: ResourceInfo): string[] {
+    return [...new Set(this.listVersions(resource).flatMap(({ metadata }) => metadata.namespace ?? []))]
+  }
+
+  /** Whether the object has existed and was deleted, which sets a vacuously true condition apart from a typo. */
+  private wasRemoved({ reader }: Cluster, { resource, namespace, name }: NamedObject): boolean {
+    const path = toNamespacedKey(namespace, name)
+    return [reader.store, ...this.earlierStores].some((store) => findRemovedObject(store, resource, path) !== undefined)
+  }
+
+  private recordMissingObject(named: NamedObject): void {
+    if (!this.objects.has(formatId(named))) this.objects.set(formatId(named), named)
+  }
+
+  /** Keeps the first problem with the target of a fault. Finding the target once clears the problem for good. */
+  private recordFaultTarget(description: string, problem: string | undefined): void {
+    if (problem === undefined || !this.faultTargetProblems.has(description))
+      this.faultTargetProblems.set(description, problem)
+  }
+
+  /** Checks a queried object. If no query has found it, it may still have existed at another time of the run. */
+  private checkObject(id: string, missing: NamedObject | undefined): CoverageCheck {
+    if (missing === undefined) return createNameCheck(id)
+    const { resource, namespace } = missing
+    const ids = this.listVersions(resource).map(({ metadata }) =>
+      formatId({ resource, name: metadata.name, namespace: namespace && metadata.namespace }),
+    )
+    return checkObjectExisted(id, ids)
+  }
+
+  /** Checks that the target of each of the script's faults has existed, and that each such fault has fired. */
+  private checkFaults(): CoverageCheck[] {
+    const scripted = this.clusters.flatMap(({ faults }) => faults.list()).filter(({ owner }) => owner === 'script')
+    // A fault that fired has found its target, even if the target did not exist when the fault was scheduled.
+    for (const { fault, injected } of scripted)
+      if (injected > 0) this.recordFaultTarget(describeFault(fault), undefined)
+    const isAhead = ({ status, startsAtMs }: FaultState): boolean => status === 'pending' && startsAtMs !== undefined
+    const ahead = new Set(scripted.filter(isAhead).map(({ fault }) => describeFault(fault)))
+    const names = [...this.faultTargetProblems].map(([description, problem]) => {
+      const message = problem && `the fault "${description}" was not tested: ${problem}`
+      return createNameCheck(`names of fault ${description}`, message, { mayBeUnreached: ahead.has(description) })
+    })
+    const effects = scripted
+      .filter(({ fault }) => this.faultTargetProblems.get(describeFault(fault)) === undefined)
+      .map(({ fault, injected, startedAtMs, problem: reason }): CoverageCheck => {
+        const description = describeFault(fault)
+        const { interceptor, findRejection, isInstant } = getFaultBehaviour(fault)
+        const hint =
+          startedAtMs === undefined || isInstant
+            ? 'Check the target and the start of the fault.'
+            : 'No request matched the fault while it was active. Check its target, or add requests or traffic for it to affect.'
+        const problem = `the fault "${description}" never fired, so it was not tested${reason === undefined ? `. ${hint}` : `: ${reason}`}`
+        // An unfired fault that needs no request or pod is only a warning: its target may have been down already.
+        const awaitsRequests = (getAnyTrigger(fault) ?? interceptor ?? findRejection) !== undefined
+        const check = createNameCheck(`fault ${description}`, injected > 0 ? undefined : problem, {
+          mayBeUnreached: ahead.has(description),
+        })
+        if (awaitsRequests || 'pods' in fault) return check
+        return toWarningCheck(check, {
+          id: 'unfired-fault',
+          message: `The fault "${description}" never fired${reason === undefined ? '.' : `: ${reason}`}`,
+          why: 'The test does not show what happens under that fault. Its target may have been down already, or the test may have ended first.',
+          fix: "check the fault's target, and let time pass beyond its `start`, for example with run('1m').",
+        })
+      })
+    return [...names, ...effects]
+  }
+
+  /** Checks that each of the user's webhook functions is named after a webhook or a CRD that has existed. */
+  private checkWebhooks(): CoverageCheck[] {
+    const { admission = {}, conversion = {} } = this.cluster.options.webhooks ?? {}
+    const check = (noun: string, keys: readonly string[], listNames: () => readonly string[]): CoverageCheck[] => {
+      const names = keys.length === 0 ? [] : listNames()
+      return keys.map((key) => {
+        const problem = `no ${noun} is named ${key}, so its function was never called. ${suggestName(key, names)}`
+        const mayBeUnreached = findSimilarName(key, names) === undefined
+        return createNameCheck(`${noun} ${key}`, names.includes(key) ? undefined : problem, { mayBeUnreached })
+      })
+    }
+    const listWebhooks = (): string[] =>
+      WEBHOOK_CONFIGURATIONS.flatMap((resource) => this.listVersions(this.resolveResource(resource)))
+        .flatMap((object) => (object as { readonly webhooks?: readonly { readonly name: string }[] }).webhooks ?? [])
+        .map(({ name }) => name)
+    const listConverted = (): string[] =>
+      this.listVersions(this.resolveResource('customresourcedefinitions'))
+        .filter(
+          (crd) => (crd as { spec?: { conversion?: { strategy?: string } } }).spec?.conversion?.strategy === 'Webhook',
+        )
+        .map(({ metadata }) => metadata.name)
+    return [
+      ...check('webhook', Object.keys(admission), listWebhooks),
+      ...check('CRD with a conversion webhook', Object.keys(conversion), listConverted),
+    ]
+  }
+
+  /**
+   * Checks that each stub marked `dynamic` was used. A stub replaces a promise or callback that a user's machine
+   * invokes. `spawn` has already validated the other stubs' names.
+   */
+  private checkStubs(): CoverageCheck[] {
+    const systems = this.clusters.map(({ system }) => system)
+    const stubs = systems
+      .flatMap(({ internals }) => [...internals.logics.values()])
+      .flatMap(({ stubs = [] }) => [...stubs])
+    return [...new Set(stubs.filter(([, { dynamic }]) => dynamic).map(([name]) => name))].map((name) => {
+      const isUsed = systems.some(({ notes }) => notes.get(USED_STUB_TOPIC)?.has(name))
+      const problem = `no actor named ${name} was spawned, so its stub was never used.`
+      return createNameCheck(`stub ${name}`, isUsed ? undefined : problem, { mayBeUnreached: true })
+    })
+  }
+
+  /**
+   * Checks that each profile of the option `images`, which describes how a container behaves, has matched a container,
+   * and that its program has started. An unused profile without a program is only a warning.
+   */
+  private checkImageProfiles(): CoverageCheck[] {
+    const { images: profiles } = this.cluster.options
+    if (profiles.length === 0) return []
+    const listUses = (resource: string) => this.listVersions(this.resolveResource(resource)).flatMap(listImageUses)
+    const containers = listUses('pods')
+    const isEveryProfileUsed = profiles.every((profile) => findImageUse(profile, containers))
+    const uses = isEveryProfileUsed ? containers : [...containers, ...TEMPLATE_RESOURCES.flatMap(listUses)]
+    const needsHooks = profiles.some((profile) => !findImageUse(profile, uses))
+    const secrets = needsHooks ? (this.listVersions(this.resolveResource('secrets')) as Secret[]) : []
+    const hookUses = listHookImageUses(secrets, this.cluster.reader.profile)
+    return profiles.map((profile) => {
+      const pattern = [profile.image, profile.command].filter(Boolean).join(' ')
+      const match = findImageUse(profile, uses)
+      const mismatch = match
+        ? undefined
+        : `${pattern} matched no container. ${suggestImage(profile, profiles, uses)}`.trim()
+      const mayBeUnreached = match ? match.object.kind !== 'Pod' : !hasSimilarImage(profile, profiles, uses)
+      if (profile.program === undefined) {
+        const isUsed = match !== undefined || findImageUse(profile, hookUses) !== undefined
+        const check = createNameCheck(`profile ${pattern}`, isUsed ? undefined : mismatch, {
+          mayBeUnreached,
+        })
+        return toWarningCheck(check, {
+          id: `unused-profile:${profile.image}`,
+          message: `The \`images\` entry ${mismatch}`,
+          why: 'The behaviour that the entry describes was never simulated, so the test may not cover the case that you meant.',
+          fix: 'correct the `image` or the `command` of the entry, or remove the entry.',
+        })
+      }
+      const { name, hash } = profile.program
+      const hasStarted = this.clusters.some(({ system }) => system.notes.get(PROGRAM_START_TOPIC)?.has(hash))
+      const reason = match
+        ? explainUnstartedProgram(match)
+        : `${mismatch} Correct the image, or give the program only to the tests that deploy it.`
+      // The ID has no hash, so a program that replaces another for the same image meets the requirements of both.
+      const problem =
+        match?.object.kind === 'Pod' && hasStarted
+          ? undefined
+          : `the program ${name} never started, so it was not tested: ${reason}`
+      return createNameCheck(`program for ${pattern}`, problem, { mayBeUnreached })
+    })
+  }
+
+  /** Lists each version of each object of a resource that any of the clusters has had, even if it is deleted now. */
+  listVersions(resource: ResourceInfo): ApiObject[] {
+    const prefix = toEtcdKey(resource, '')
+    return listStoredVersions(this.stores, prefix)
+  }
+
+  /** Returns all objects that the clusters have had, to tell whether a reference in a manifest has ever resolved. */
+  readHistory(): ObjectHistory {
+    // The tested cluster comes last, so that its version of an object takes precedence over that of a fork.
+    const current = this.clusters.toReversed().flatMap(({ reader }) => reader.store ?? [])
+    return createObjectHistory([...this.earlierStores, ...current], this.cluster.reader.profile)
+  }
+
+  private get stores(): MvccStore[] {
+    return [...this.earlierStores, ...this.clusters.flatMap(({ reader }) => reader.store ?? [])]
+  }
+
+  private get cluster(): Cluster {
+    return this.clusters[0] as Cluster
+  }
+
+  private resolveResource(resource: string): ResourceInfo {
+    return this.cluster.reader.resolve(resource)
+  }
+}
+
+/** Combines the names used by the paths of a model. A name or a label selector is valid if it matches in any path. */
+export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
+  const keys = [...new Set(runs.flatMap(({ objectKeys }) => objectKeys))]
+  const missing = new Map(runs.flatMap(({ missingObjects }) => missingObjects).map((each) => [formatId(each), each]))
+  const objects = [...missing].map(([id, { resource, namespace }]) => {
+    const prefix = toEtcdKey(resource, '')
+    const toId = (key: string): string => {
+      const [name = '', scope] = key.slice(prefix.length).split('/').reverse()
+      return formatId({ resource, name, namespace: namespace && scope })
+    }
+    return checkObjectExisted(id, keys.filter((key) => key.startsWith(prefix)).map(toId))
+  })
+  const storedLabels = runs.flatMap((run) => run.storedLabels)
+  const unmatched = uniqueBy(
+    runs.flatMap(({ unmatchedSelectors }) => unmatchedSelectors),
+    ({ resource, namespace, labelSelector }) => `${resource.name}/${namespace}/${labelSelector}`,
+  )
+  const selectors = unmatched.map((each) => {
+    const { selection, versions } = toSelectorQuery(each, storedLabels)
+    return checkSelectorMatched(each.resource, selection, versions)
+  })
+  // `judge` reports the first problem with a name. The last run is the longest, so it has the best suggestions.
+  return [...objects, ...selectors, ...runs.toReversed().flatMap(({ checks }) => checks)]
+}
+
+function checkSelectorMatched(
+  resource: ResourceInfo,
+  selection: Selection,
+  versions: readonly ApiObject[],
+): CoverageCheck {
+  const problem = describeUnmatchedSelector(resource, selection, versions)
+  const mayBeUnreached = problem?.mayBeUnreached === true
+  return createNameCheck(formatSelectorId(resource, selection), problem?.message, { mayBeUnreached })
+}
+
+/**
+ * Checks that an object's ID is among `existingIds`, and otherwise suggests a similar one. A Helm release is stored in
+ * Secrets, any of which counts.
+ */
+function checkObjectExisted(id: string, existingIds: readonly string[]): CoverageCheck {
+  if (existingIds.includes(id)) return createNameCheck(id)
+  const release = findReleaseOfSecretId(id)
+  if (release !== undefined) {
+    const releases = existingIds.flatMap((each) => findReleaseOfSecretId(each) ?? [])
+    // Helm may have removed the Secret that was asked for from the history.
+    if (releases.includes(release)) return createNameCheck(id)
+    const problem = `the Helm release ${release} never existed, so nothing was checked.`
+    return createNameCheck(id, `${problem} ${suggestName(release, releases)}`, {
+      object: id,
+      mayBeUnreached: !hasSimilarName(release, releases),
+    })
+  }
+  const advice = 'To assert that an object is absent, use cluster.exists.'
+  const lacksSystemPods = isControlPlaneNode(id) && !existingIds.some(isControlPlaneNode)
+  let hint = suggestName(id, existingIds)
+  if (lacksSystemPods)
+    hint =
+      'By default, the simulator creates no Node objects for the control plane. To get them, set the cluster option systemPods.'
+  return createNameCheck(id, `${id} never existed, so nothing was checked. ${hint} ${advice}`, {
+    object: id,
+    mayBeUnreached: !lacksSystemPods && !hasSimilarName(id, withoutSiblings(id, existingIds)),
+    ...((lacksSystemPods || hasSimilarName(id, existingIds)) && { hint: `${id} never existed. ${hint}` }),
+  })
+}
+
+/** Leaves out the IDs that differ only in their ordinal. That `db-0` exists is no sign that `db-1` is a typo. */
+function withoutSiblings(id: string, existingIds: readonly string[]): readonly string[] {
+  const toPattern = (each: string): string => each.replace(/-\d+$/, '-*')
+  return existingIds.filter((each) => toPattern(each) !== toPattern(id))
+}
+
+const isControlPlaneNode = (id: string): boolean =>
+  id.startsWith('Node/') && isControlPlaneHost(id.slice('Node/'.length))
+
+/** Whether `id` looks like a typo. Only names are compared, because a common kind and namespace make IDs look alike. */
+function hasSimilarName(id: string, existingIds: readonly string[]): boolean {
+  const getName = (each: string): string => each.slice(each.lastIndexOf('/') + 1)
+  const names = existingIds.map(getName)
+  return names.includes(getName(id)) || findSimilarName(getName(id), names) !== undefined
+}
+
+/** Returns the check of a name, which has failed if there is a `message`. */
+const createNameCheck = (
+  id: string,
+  message?: string,
+  fields: Pick<RequirementProblem, 'object' | 'mayBeUnreached' | 'hint'> = {},
+): CoverageCheck => ({
+  id,
+  problem: message === undefined ? undefined : { kind: 'name', property: id, object: null, message, ...fields },
+})
+
+/** Gives the check's problem the ID of a warning, so that it no longer makes the test inconclusive. */
+const toWarningCheck = (check: CoverageCheck, warning: WarningInput): CoverageCheck => ({
+  id: check.id,
+  problem: check.problem && { ...check.problem, ...warning },
+})
+
+function suggestName(name: string, candidates: readonly string[]): string {
+  if (candidates.length === 0) return 'Nothing of this kind existed during the run.'
+  const similar = candidates.filter((candidate) => hasSimilarName(name, [candidate]))
+  const nearest = findNearestName(name, new Set(similar))
+  return nearest === undefined ? 'No similar name existed either.' : `Did you mean ${nearest}?`
+}

@@ -1,0 +1,97 @@
+/** Reports, at the end of a run, the conditions that have passed vacuously: they did not fail, but prove nothing. */
+
+import { formatVirtualTime } from '#actor-model/options/duration'
+import { describeLastAttempt } from '#runtime/cluster-state/condition'
+import { type Condition, NEVER_TRUE_REMARK } from '../evaluation/condition.ts'
+import type { RunContext } from '../run-context.ts'
+import type { DiagnosticInput } from '../verdict.ts'
+
+/**
+ * Applies each rule below. A requirement is reported only if no run of the test meets it.
+ *
+ * @param noDataSinceMs For each `always` that has had no data since some action of the script, the time of that action.
+ */
+export function reportVacuousConditions(
+  run: RunContext,
+  conditions: readonly Condition[],
+  noDataSinceMs: ReadonlyMap<Condition, number>,
+): void {
+  requireEachToBeTrueOnce(run, conditions)
+  requireReadsOfTestedCluster(run, conditions)
+  requireListsInUsedNamespaces(run, conditions)
+  // A run that has ended early has not given its conditions the chance to see more.
+  if (run.hasEnded) return
+  warnOfLostData(run, noDataSinceMs)
+  warnOfUnseenActorStates(run, conditions)
+}
+
+/**
+ * Requires each `always` and `sometimes` to have been true. Otherwise `always('paused', (c) => c.get('deploy',
+ * 'web')?.spec.paused)` would pass by staying undefined.
+ */
+function requireEachToBeTrueOnce({ diagnostics }: RunContext, conditions: readonly Condition[]): void {
+  const counts = new Map<string, number>()
+  for (const condition of conditions.filter(({ kind }) => kind !== 'eventually')) {
+    const { kind, name, wasTrue } = condition
+    const vacuousTruth = condition.findVacuousTruth()
+    const outcome = kind === 'always' || vacuousTruth ? 'inconclusive' : 'failed'
+    // Conditions that share a name are numbered, so that each has its own ID and one cannot satisfy another.
+    const label = `${kind}: ${name}`
+    counts.set(label, (counts.get(label) ?? 0) + 1)
+    const problem: Omit<DiagnosticInput, 'id'> | undefined = wasTrue
+      ? undefined
+      : (vacuousTruth ?? describeNeverTrue(condition))
+    diagnostics.require(`${label} #${counts.get(label)}`, problem, outcome)
+  }
+}
+
+function describeNeverTrue(condition: Condition): DiagnosticInput {
+  const details = describeLastAttempt(condition.lastAttempt)
+  if (condition.kind !== 'always') return { ...condition.describe('never true'), details }
+  if (condition.lacksData)
+    return {
+      ...condition.describe('it never had data, such as requests in requests.last(…), so nothing was checked'),
+      details,
+    }
+  return condition.describe(NEVER_TRUE_REMARK)
+}
+
+/** Without this rule, a condition would pass by reading another cluster, a deleted object, or an outdated copy. */
+function requireReadsOfTestedCluster({ diagnostics, names }: RunContext, conditions: readonly Condition[]): void {
+  for (const reads of [...conditions, ...names.waits]) {
+    const inconclusiveReason = reads.findInconclusiveReason()
+    if (inconclusiveReason !== undefined) diagnostics.report('inconclusive', inconclusiveReason)
+    else diagnostics.require(`reads of ${reads.kind}: ${reads.name}`, reads.findConstantResult())
+  }
+}
+
+/** Without this rule, `c.get('pods').every(…)` would pass on the empty list of `default`, with the pods in `shop`. */
+function requireListsInUsedNamespaces({ diagnostics, names }: RunContext, conditions: readonly Condition[]): void {
+  for (const condition of conditions.filter(({ readsLists }) => readsLists)) {
+    const problem = condition.findWrongNamespace((resource) => names.listNamespacesWith(resource))
+    diagnostics.require(`lists of ${condition.kind}: ${condition.name}`, problem)
+  }
+}
+
+/** Otherwise an `always` about recent requests would seem to cover a fault that came after the traffic had stopped. */
+function warnOfLostData(run: RunContext, noDataSinceMs: ReadonlyMap<Condition, number>): void {
+  for (const [condition, atMs] of noDataSinceMs) {
+    // A condition that has never had data is inconclusive.
+    if (!condition.wasTrue) continue
+    run.warn(
+      condition.createWarning('no-data', {
+        finding: `had no requests to look at from the command or fault at ${formatVirtualTime(atMs)} on`,
+        why: 'The condition is skipped while requests.last(…) is empty, so it checked nothing after that time.',
+        fix: 'keep the traffic running, or end the condition earlier by calling stop() on the result of always().',
+      }),
+    )
+  }
+}
+
+/** Otherwise "never in the state `failed`" would pass for an actor that has stopped, or has left that state at once. */
+function warnOfUnseenActorStates(run: RunContext, conditions: readonly Condition[]): void {
+  const warnings = conditions
+    .filter(({ kind }) => kind === 'always')
+    .flatMap((condition) => [condition.findStoppedActor(), condition.findUnseenState()])
+  for (const warning of warnings) if (warning !== undefined) run.warn(warning)
+}

@@ -1,0 +1,416 @@
+/**
+ * The `always`, `sometimes` and `eventually` conditions of one run. See docs/concepts/waiting.md.
+ *
+ * An action is a command or a fault of the script. A stability window is the time for which an `eventually` must stay
+ * true. Generated faults are those that a search injects, and a tested period is a time in which a condition could
+ * notice one. They are timed from anchors, which are points of the script such as its third command. `clock.catchUp`
+ * observes what a real cluster has done while the script computed.
+ */
+
+import { rejectExtraArguments } from '#actor-model/options/arguments'
+import { refuseUnknownMembers } from '#actor-model/options/members'
+import { UsageError } from '#actor-model/options/usage-error'
+import { REQUEST_CPU_TOPIC } from '#machines/container/cpu/types'
+import { rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
+import { isObserving } from '#runtime/cluster/waits/default-limits'
+import { resolveWait, type WaitOptions } from '#runtime/cluster/waits/waiting'
+import { getClusterObservers, type LoadChange } from '#runtime/faults/observers'
+import type { ClockSampler } from './evaluation/clock-sampler.ts'
+import { type AlwaysHandle, type ClusterPredicate, Condition, throwIfViolated } from './evaluation/condition.ts'
+import { ConditionInterpreter } from './evaluation/interpreter.ts'
+import { reportVacuousConditions } from './monitors/vacuity.ts'
+import type { RunContext } from './run-context.ts'
+import { ActionLog } from './script/action-log.ts'
+import { type ActionKind, observeActions } from './script/actions.ts'
+import { EventuallyCondition, type EventuallyDefinition } from './waiting/eventually.ts'
+import { PendingConditions } from './waiting/pending-conditions.ts'
+import { awaitStabilityWindow, awaitTimedFaults, needsSettling, type SettleFacts } from './waiting/settle-period.ts'
+import { listLivenessKills } from './warnings/late-crashes.ts'
+import { RegressionMonitor } from './warnings/regression.ts'
+import { type DelayedCall, WindowDelay } from './warnings/window-delay.ts'
+
+/** An `eventually` condition. `options` default to those of the run. */
+export type EventuallyRequest = Omit<EventuallyDefinition, 'wait'> & { readonly options?: WaitOptions | undefined }
+
+/**
+ * Takes the conditions that a script declares, and keeps them checked while time advances. Before each command or fault
+ * of the script, it lets the stability windows of the earlier `eventually` conditions end.
+ */
+export class RunConditions {
+  /**
+   * Is set during the default look-ahead, in which an `always` that reads the clock does not prevent skipping.
+   *
+   * @internal
+   */
+  sampler: ClockSampler | undefined
+  private readonly run: RunContext
+  private readonly actions: ActionLog
+  private readonly conditions: Condition[] = []
+  /** The `always` conditions that have not been ended. */
+  private readonly activeAlways = new Set<Condition>()
+  /** For each `always` that has had no data since some action of the script, the time of that action. */
+  private readonly noDataSinceMs = new Map<Condition, number>()
+  /** The `eventually` conditions whose stability windows have not ended. */
+  private readonly pending: PendingConditions
+  /** A monitor for each `eventually` since the script's last action, mapped to the function that stops the monitor. */
+  private readonly regressionMonitors = new Map<RegressionMonitor, () => void>()
+  /** When the last settle period ended. If time advances or a condition is added, the run must settle again. */
+  private settledAtMs: number | undefined
+  /** The condition whose stability window has ended most recently. */
+  private lastHeld: EventuallyCondition | undefined
+  private hasCheckAtEnd = false
+  private isFinished = false
+  private isAbandoned = false
+
+  /**
+   * @param anchorsFaults Whether generated faults are timed from the script's actions.
+   * @internal
+   */
+  constructor(run: RunContext, anchorsFaults: boolean) {
+    const { cluster } = run
+    this.run = run
+    this.actions = new ActionLog(run, anchorsFaults)
+    this.pending = new PendingConditions(cluster, run.generatedFaults, {
+      onError: (error) => run.end(error),
+      onHeld: (eventually) => this.warnOfUnnoticedFailures(eventually),
+    })
+    run.onFinish(observeActions(cluster, run.guard(this.beginAction.bind(this))))
+    const { beforeLoadChange, beforeRequest } = getClusterObservers(cluster.system)
+    run.onFinish(beforeLoadChange.subscribe(run.guard(this.beginLoadChange.bind(this))))
+    run.onFinish(beforeRequest.subscribe(() => this.actions.anchorFaults({ isOrigin: false })))
+    run.onFinish(() => {
+      this.isFinished = true
+      this.dropEventuallyConditions()
+    })
+  }
+
+  get count(): number {
+    return this.conditions.length
+  }
+
+  get hasActiveAlways(): boolean {
+    return this.activeAlways.size > 0
+  }
+
+  /**
+   * Lists the active `always` conditions that may turn false by time alone.
+   *
+   * @internal
+   */
+  listClockReaders(): Condition[] {
+    return this.isAbandoned ? [] : [...this.activeAlways].filter(({ readsClock }) => readsClock)
+  }
+
+  /**
+   * The error of an `eventually` that is inconclusive, as when etcd is down and statuses are stale. It is thrown later.
+   */
+  get undecided(): Error | undefined {
+    return this.pending.undecided
+  }
+
+  /** Evaluates the condition now and after each change, until the run or the handle ends. A violation ends the run. */
+  always(name: string, predicate: ClusterPredicate): AlwaysHandle {
+    const { cluster, names, generatedFaults } = this.run
+    this.validateDeclaration('always', name, predicate)
+    // Random faults can be noticed from the first `always` on, so their period begins there.
+    const isFirstAlways = !this.conditions.some(({ kind }) => kind === 'always')
+    if (isFirstAlways) this.actions.anchorFaults({ isOrigin: true })
+    cluster.clock.catchUp()
+    const condition = this.createCondition('always', name, predicate)
+    const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
+    const verify = (): void => {
+      if (this.isAbandoned) return
+      const { sampler } = this
+      condition.isSampled = sampler !== undefined
+      condition.requireEveryWrite(cluster)
+      condition.evaluate(cluster, names, (result) => {
+        if (condition.lacksData) return
+        this.noDataSinceMs.delete(condition)
+        if (sampler?.doubts(condition, result)) return
+        // The confirmation calls the predicate again, which overwrites the last attempt.
+        const { error } = condition.lastAttempt
+        condition.confirmViolation(cluster, result)
+        throwIfViolated(condition, result, cluster.now, error, sampler?.explainViolation(condition))
+      })
+    }
+    this.conditions.push(condition)
+    this.activeAlways.add(condition)
+    this.settledAtMs = undefined
+    const stopVerifying = this.run.verifyContinuously(verify, () => condition.actorReads.hasChanged)
+    const stop = (...args: unknown[]): void => {
+      rejectExtraArguments('stop()', args)
+      if (this.isFinished || !this.activeAlways.delete(condition)) return
+      cluster.clock.catchUp()
+      cluster.reader.mirror?.confirmConnection()
+      stopVerifying()
+      period.toMs = cluster.now
+      this.actions.markLastActionChecked()
+      this.run.guard(verify)()
+    }
+    return refuseUnknownMembers({ stop }, 'the handle of always', { cures: { end: 'Write stop().' } })
+  }
+
+  /**
+   * Calls `check` when the run ends, unless it has failed. It serves checks of the whole history since the virtual time
+   * `sinceMs`, such as `linearizable`.
+   *
+   * @internal
+   */
+  checkAtEnd(name: string, sinceMs: number, check: () => void): void {
+    const { diagnostics, generatedFaults } = this.run
+    if (this.isFinished) throw new UsageError(`${name}: called after the scenario ended. Remove timers and callbacks.`)
+    if (!this.hasCheckAtEnd) this.actions.anchorFaults({ isOrigin: true })
+    this.hasCheckAtEnd = true
+    generatedFaults.addTestedPeriod(sinceMs, Infinity)
+    diagnostics.countCheck(name)
+    this.run.onFinish(() => {
+      try {
+        if (!diagnostics.hasFailure) check()
+      } catch (error) {
+        this.run.end(error)
+      }
+    })
+  }
+
+  /** Evaluates the condition now and after each change, until it is true. It must be true in some run of the test. */
+  sometimes(name: string, predicate: ClusterPredicate): void {
+    this.validateDeclaration('sometimes', name, predicate)
+    const condition = this.createCondition('sometimes', name, predicate)
+    this.conditions.push(condition)
+    this.settledAtMs = undefined
+    const evaluate = (): void => {
+      if (condition.wasTrue || this.isAbandoned) return
+      this.actions.markLastActionChecked()
+      condition.evaluate(this.run.cluster, this.run.names, () => undefined)
+      if (!condition.wasTrue) condition.requireEveryWrite(this.run.cluster)
+    }
+    this.run.verifyContinuously(evaluate, () => !condition.wasTrue && condition.actorReads.hasChanged)
+  }
+
+  /**
+   * Advances time until the condition is true. The condition must then stay true for its stability window, which
+   * overlaps later waits and is completed before the script's next action, or else in the settle period.
+   */
+  eventually(name: string, predicate: ClusterPredicate, options?: WaitOptions): void {
+    rejectWaitInCondition('eventually')
+    const { pending } = this
+    const { cluster } = this.run
+    const eventually = this.createEventually({ name, predicate, options })
+    this.run.generatedFaults.addTestedPeriod(this.actions.firstActionMs ?? 0, cluster.now)
+    pending.add([eventually])
+    // A condition that advances time would disturb the script's other waits, so its window is completed here.
+    pending.advanceUntil(() => !pending.has(eventually) || (eventually.isReached && !eventually.advancesTime))
+    // The monitor warns if the condition turns false after it has passed.
+    const regression = new RegressionMonitor(this.run, eventually, predicate)
+    const update = this.run.guard(() => regression.update(!pending.has(eventually), this.run.isLookingAhead))
+    this.regressionMonitors.set(regression, cluster.clock.addObserver(update))
+  }
+
+  /**
+   * Waits until the scheduled faults have ended, and then until the conditions have held together, each for its
+   * stability window. A slow condition does not extend the timeout of another. A model calls this with the conditions
+   * of its active states.
+   */
+  awaitAll(...requests: readonly EventuallyRequest[]): void {
+    const conditions = requests.map((request) => this.createEventually(request))
+    this.run.generatedFaults.setWaiting(true)
+    // A condition that is expected to turn false could be over by the time that the faults end.
+    if (requests.every(({ stableUntilMs }) => stableUntilMs === undefined)) awaitTimedFaults(this.run.cluster)
+    this.pending.add(conditions)
+    this.pending.complete()
+  }
+
+  /**
+   * Lists the `eventually` conditions that have passed since the script's last action, but are false now.
+   *
+   * @internal
+   */
+  listRegressed(): EventuallyCondition[] {
+    return [...this.regressionMonitors.keys()].map(({ eventually }) => eventually).filter((each) => each.isFalse())
+  }
+
+  /**
+   * Waits for the conditions again, each with a new timeout and stability window. A systematic search does that if its
+   * fault has made a condition false after it had passed.
+   *
+   * @internal
+   */
+  awaitAgain(conditions: readonly EventuallyCondition[]): void {
+    if (conditions.length === 0) return
+    this.run.cluster.clock.catchUp()
+    for (const eventually of conditions) eventually.restart()
+    this.pending.add(...conditions.map((eventually) => [eventually]))
+    this.pending.complete()
+  }
+
+  /**
+   * Advances time until each `eventually` so far has stayed true for its stability window, or has failed.
+   *
+   * @internal
+   */
+  completeWindows(): void {
+    this.pending.complete()
+  }
+
+  /**
+   * Runs the settle period: cancels the generated faults that are still scheduled, and completes all stability windows.
+   * If an `always` is active or a `sometimes` has not been true, it also waits for the faults to end, and then for one
+   * more stability window. A scenario calls this after its body, and the run again, which then waits no further.
+   */
+  settle(): void {
+    const { cluster, options } = this.run
+    this.run.generatedFaults.stop()
+    this.run.verify()
+    let lastSettled: SettleFacts['lastSettled'] = 'never'
+    if (this.settledAtMs !== undefined) lastSettled = this.settledAtMs === cluster.now ? 'now' : 'earlier'
+    // This is asked again during the wait, which ends early once the last `sometimes` has been true.
+    const isNeeded = (): boolean =>
+      needsSettling({
+        lastSettled,
+        hasActiveAlways: this.hasActiveAlways,
+        hasUnmetSometimes: this.conditions.some(({ kind, wasTrue }) => kind === 'sometimes' && !wasTrue),
+      })
+    if (isNeeded()) {
+      cluster.clock.catchUp()
+      const freshness = awaitStabilityWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
+      for (const condition of this.activeAlways) {
+        const problem = condition.findStaleness(freshness)
+        if (problem !== undefined)
+          this.run.warn(
+            condition.createWarning('stale-status', {
+              finding: `read a status that nothing was updating: ${problem}`,
+              why: 'An object keeps its last status meanwhile, so a workload can look healthy although it is down.',
+              fix: 'end the fault before the test ends, or check requests from traffic(…) in place of a status.',
+            }),
+          )
+      }
+    }
+    this.pending.complete()
+    this.settledAtMs = cluster.now
+  }
+
+  /** Warns if no condition, wait or assertion follows the last action of the test script. */
+  reportUncheckedAction(): void {
+    const hasLaterCheck = this.hasCheckAtEnd || this.hasActiveAlways || this.run.options.settles === true
+    this.actions.warnIfLastActionIsUnchecked({ hasLaterCheck })
+  }
+
+  /**
+   * Stops evaluating all conditions, without passing or failing them, because a search has cut the script short.
+   *
+   * @internal
+   */
+  abandon(): void {
+    this.isAbandoned = true
+    this.dropEventuallyConditions()
+  }
+
+  /**
+   * Warns of each `eventually` condition that has passed, and has turned false since.
+   *
+   * @internal
+   */
+  reportRegressions(): void {
+    for (const monitor of this.regressionMonitors.keys()) {
+      const warning = monitor.findRegression()
+      if (warning !== undefined) this.run.warn(warning)
+    }
+  }
+
+  /**
+   * Reports the conditions that were never true, or read stale data or none. Counts the script's waits as checks.
+   *
+   * @internal
+   */
+  finish(): void {
+    reportVacuousConditions(this.run, this.conditions, this.noDataSinceMs)
+    if (this.actions.countWaits() > 0) this.run.diagnostics.countCheck('waits')
+  }
+
+  private validateDeclaration(kind: Condition['kind'], name: unknown, predicate: unknown): void {
+    if (typeof name !== 'string' || typeof predicate !== 'function')
+      throw new UsageError(`${kind} takes a name and a function: ${kind}('web is ready', (c) => c.pod('web').ready)`)
+    if (this.isFinished)
+      throw new UsageError(`${kind}: ${name}: registered after the scenario ended. Remove timers and callbacks.`)
+  }
+
+  /** Wraps a predicate, so that its reads are recorded and a failed assertion in it counts as false. */
+  private createCondition(kind: 'always' | 'sometimes', name: string, predicate: ClusterPredicate): Condition {
+    const interpreter = new ConditionInterpreter(this.run, kind, name)
+    return new Condition(this.run.cluster, kind, name, (cluster) => interpreter.attempt(() => predicate(cluster)))
+  }
+
+  /** Validates and registers an `eventually`, and fills in its options. The wait for it does not start yet. */
+  private createEventually({ options, ...definition }: EventuallyRequest): EventuallyCondition {
+    const { name, predicate } = definition
+    this.validateDeclaration('eventually', name, predicate)
+    const wait = resolveWait(`eventually: ${name}`, options, this.run.options)
+    // `actionMs` serves the warning that a condition was true at once, which proves nothing after a generated fault.
+    const actionMs = this.run.generatedFaults.fired.length === 0 ? this.actions.lastActionMs : undefined
+    this.run.cluster.clock.catchUp()
+    const eventually = new EventuallyCondition(this.run, { ...definition, wait, actionMs })
+    this.conditions.push(eventually.condition)
+    return eventually
+  }
+
+  /** Warns if an actor has stopped or a liveness probe has killed a container, although the condition has held. */
+  private warnOfUnnoticedFailures(eventually: EventuallyCondition): void {
+    this.lastHeld = eventually
+    const warnings = [eventually.condition.findStoppedActor(), ...listLivenessKills(this.run, eventually)]
+    for (const warning of warnings) if (warning !== undefined) this.run.warn(warning)
+  }
+
+  /**
+   * Completes the open stability windows before a call of the script, and warns if the call has missed something by
+   * waiting. For example, a Job that the script wants to interrupt may have finished meanwhile.
+   */
+  private completeWindowsBefore(call: DelayedCall): void {
+    // Even without an open window, `complete` throws the error of an inconclusive condition.
+    if (this.pending.isEmpty) return this.pending.complete()
+    const delay = new WindowDelay(this.run, call, {
+      pending: this.pending.list(),
+      awaited: [...this.regressionMonitors.keys()].map(({ eventually }) => eventually),
+      waits: this.run.names.waits
+        .slice(this.actions.waitsBeforeLastAction)
+        .filter(({ cluster }) => cluster === this.run.cluster),
+    })
+    this.pending.complete()
+    for (const warning of delay.listWarnings(this.lastHeld)) this.run.warn(warning)
+  }
+
+  /**
+   * Is called before each command or fault of the script. The action may rightly undo the earlier `eventually`
+   * conditions, so their stability windows end first, and they are no longer watched afterwards.
+   */
+  private beginAction(kind: ActionKind): void {
+    // A command that a condition runs is no action of the script.
+    if (this.pending.isUpdating || this.run.hasEnded) return
+    this.completeWindowsBefore('action')
+    this.dropEventuallyConditions()
+    this.actions.add(kind)
+    for (const condition of this.activeAlways) {
+      const hasJustLostData = condition.lacksData && !this.noDataSinceMs.has(condition)
+      if (hasJustLostData) this.noDataSinceMs.set(condition, this.actions.lastActionMs)
+    }
+  }
+
+  /**
+   * Lets the stability windows end before the script starts or stops traffic. Unlike an action, that needs no check after
+   * it, because scripts also stop their traffic to tidy up.
+   */
+  private beginLoadChange(change: LoadChange): void {
+    const isFromConditionOrObserver = this.pending.isUpdating || isObserving(this.run.cluster)
+    if (isFromConditionOrObserver || this.run.hasEnded) return
+    this.completeWindowsBefore(change)
+    // Load can rightly undo an earlier condition, as when an autoscaler follows it. Other traffic excuses no regression.
+    const requestsCostCpu = this.run.cluster.system.notes.get(REQUEST_CPU_TOPIC) !== undefined
+    if (requestsCostCpu) this.dropEventuallyConditions()
+  }
+
+  /** Stops waiting for and watching the `eventually` conditions so far, without passing or failing them. */
+  private dropEventuallyConditions(): void {
+    this.pending.clear()
+    for (const stop of this.regressionMonitors.values()) stop()
+    this.regressionMonitors.clear()
+  }
+}

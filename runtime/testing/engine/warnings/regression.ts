@@ -1,0 +1,80 @@
+/** Detects a regression: an `eventually` condition that passed, but that a later write made false again. */
+
+import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { MvccKeyChange } from '#machines/control-plane/etcd/mvcc/store'
+import { isLiveKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
+import type { ApiObject } from '#protocol/objects'
+import type { Cluster } from '#runtime/cluster/cluster'
+import type { ClusterPredicate } from '../evaluation/condition.ts'
+import { ConditionObserver } from '../evaluation/observer.ts'
+import type { RunContext } from '../run-context.ts'
+import type { WarningInput } from '../verdict.ts'
+import type { EventuallyCondition } from '../waiting/eventually.ts'
+
+export class RegressionMonitor {
+  readonly eventually: EventuallyCondition
+  private readonly cluster: Cluster
+  private readonly observer: ConditionObserver
+  private readonly isWarningOn: boolean
+  private revision: number
+  /** Describes the writes after which the condition turned false. Undefined while the condition holds. */
+  private cause: string | undefined
+  /** The first `cause` in the look-ahead. It is kept because a crash-looping pod may end up looking healthy. */
+  private lateCause: string | undefined
+
+  constructor(run: RunContext, eventually: EventuallyCondition, predicate: ClusterPredicate) {
+    this.cluster = run.cluster
+    this.eventually = eventually
+    this.observer = new ConditionObserver(run, { name: eventually.condition.name, predicate })
+    this.revision = run.cluster.revision
+    this.isWarningOn = run.isWarningOn(`regression:${eventually.condition.name}`)
+  }
+
+  /**
+   * Evaluates the condition again after any write but a heartbeat, and keeps the writes that made it false as `cause`.
+   *
+   * @param isWindowComplete Whether the stability window has ended. Before that, `EventuallyCondition` evaluates the
+   * condition.
+   */
+  update(isWindowComplete: boolean, isLookingAhead: boolean): void {
+    const { cluster, eventually, revision } = this
+    this.revision = cluster.revision
+    this.observer.noteSkippedTime()
+    if (!isWindowComplete || !this.isWatching || !eventually.condition.readsObjects) return
+    const writes = cluster.reader.listChangesAfter(revision)
+    if (writes.length === 0) return
+    if (this.observer.observe() !== false) this.cause = undefined
+    else this.cause ??= `since ${formatVirtualTime(cluster.now)}, when ${writes.map(describeWrite).join(', ')}`
+    if (isLookingAhead) this.lateCause ??= this.cause
+  }
+
+  /** Returns a warning if the condition is false now, or was false during the look-ahead. */
+  findRegression(): WarningInput | undefined {
+    if (!this.isWatching) return undefined
+    const { eventually, cause = 'and no write to an object explains why' } = this
+    const describe = (remark: string): WarningInput =>
+      eventually.condition.createWarning('regression', {
+        finding: `passed, but ${remark}`,
+        why: 'The test gave no further command or fault, so the cluster left the expected state by itself. eventually() had finished checking by then.',
+        fix: 'find out what made the condition false. To make this fail the test, add always(…) with the same condition after the eventually() call.',
+      })
+    if (this.observer.observe() === false) return describe(`is false at the end of the run, ${cause}`)
+    if (this.lateCause === undefined) return undefined
+    return describe(`was false for a while after your test had ended, ${this.lateCause}`)
+  }
+
+  /** A condition that advances time, as by calling `request`, is not watched: a warning must not change the run. */
+  private get isWatching(): boolean {
+    return this.isWarningOn && !this.eventually.advancesTime
+  }
+}
+
+/** Describes a change in etcd, as in `Pod/default/web-0 was deleted`. */
+function describeWrite({ kv, prev }: MvccKeyChange): string {
+  const isDeleted = !isLiveKeyVersion(kv)
+  const object = (isDeleted ? prev : kv)?.value as Partial<ApiObject> | undefined
+  const id = object?.kind && object.metadata ? formatObjectId(object.kind, object.metadata) : kv.key
+  if (isDeleted) return `${id} was deleted`
+  return `${id} was ${prev === undefined ? 'created' : 'updated'}`
+}

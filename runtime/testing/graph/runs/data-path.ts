@@ -1,0 +1,73 @@
+import type { Cluster } from '#runtime/cluster/cluster'
+
+const SAMPLE_MANIFESTS = `
+apiVersion: v1
+kind: Pod
+metadata: { name: web, labels: { app: web }, annotations: { orrery.dev/behaviour: 'requestTime: 50ms; cpuPerRequest: 5ms' } }
+spec: { containers: [{ name: web, image: nginx }] }
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: client }
+spec: { restartPolicy: Never, containers: [{ name: client, image: registry.k8s.io/kubectl, args: [get, pods] }] }
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: curl }
+spec:
+  restartPolicy: Never
+  containers:
+    - name: curl
+      image: curlimages/curl
+      command:
+        - sh
+        - -c
+        - |
+          token=$(cat /var/run/secrets/kubernetes.io/serviceaccount/token)
+          curl -k -H "Authorization: Bearer $token" https://kubernetes.default.svc/api/v1/pods
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata: { name: edge }
+spec: { controllerName: example.com/gateway }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80 }] }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: web }
+spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }
+`
+
+/** Sends sample traffic that covers success, drops, DNS failures, an Ingress, an RBAC denial and a replaced sender. */
+export function runDataPathScenario(cluster: Cluster): void {
+  cluster.apply(SAMPLE_MANIFESTS)
+  cluster.run('30s')
+  cluster.traffic('http://shop.example.com', { from: 'outside', requests: 3 })
+  for (const url of ['web', 'web:81', 'missing']) cluster.request(url, { timeout: '2s' })
+  cluster.traffic('http://web', { from: 'pod/web', perSecond: 1 })
+  cluster.kubectl.delete('pod/web')
+  cluster.apply(SAMPLE_MANIFESTS)
+  cluster.run('10s')
+  // The ingress controller gives up on a server after a minute.
+  cluster.faults.inject({ kind: 'pause', pods: 'pod/web' })
+  cluster.request('http://shop.example.com', { from: 'outside', timeout: '70s' })
+}
+
+/** Traffic loses its sender with the sender's node, and is stopped. */
+export function runLostSenderScenario(cluster: Cluster): void {
+  cluster.kubectl('run client --image=nginx')
+  cluster.run('10s')
+  const options = { from: 'pod/client', perSecond: 2, timeout: '1s' } as const
+  const stopped = cluster.traffic('http://10.96.0.1', options)
+  const waiting = cluster.traffic('http://10.96.0.1', options)
+  cluster.run('2s')
+  stopped.stop()
+  cluster.faults.powerOff('node-1')
+  cluster.run('5s')
+  waiting.stop()
+  cluster.run('2s')
+}

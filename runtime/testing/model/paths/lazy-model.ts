@@ -1,0 +1,69 @@
+/** A model for random and user-supplied paths. Snapshots are computed on demand, so the model may be infinite. */
+import type { AnyMachineSnapshot } from 'xstate'
+import { type ModelCoverage, measureCoverage } from '../../graph/coverage.ts'
+import { createEventKeys } from '../../graph/identity.ts'
+import { listStimuli, type SearchSettings, tryStep } from '../../graph/search.ts'
+import type { ModelNode, Stimulus } from '../../graph/step.ts'
+import type { EventChoice, PlannedPath, PlannedStep } from './path.ts'
+import { type PayloadArbitrary, restoreEvent } from './payloads.ts'
+
+export type Arbitraries = ReadonlyMap<string, PayloadArbitrary<unknown>>
+
+/** Computes the edges of a machine on demand. */
+export class LazyModel {
+  readonly root: PlannedStep
+  readonly settings: SearchSettings
+  private readonly arbitraries: Arbitraries
+  private readonly nodes = new WeakMap<AnyMachineSnapshot, ModelNode>()
+
+  constructor(settings: SearchSettings, root: ModelNode, arbitraries: Arbitraries = new Map()) {
+    this.settings = settings
+    this.arbitraries = arbitraries
+    this.root = { ...this.toEdge(root, { key: '' }), event: { type: 'xstate.init' } }
+  }
+
+  getNode({ state }: PlannedStep): ModelNode {
+    return this.nodes.get(state) as ModelNode
+  }
+
+  /** Lists the edges for sample events, timers, and event types without a fast-check arbitrary. */
+  listFixedEdges(from: PlannedStep): PlannedStep[] {
+    const getKey = createEventKeys()
+    return listStimuli(this.settings, this.getNode(from), [...this.arbitraries.keys()]).flatMap(
+      (stimulus) => this.step(from, stimulus, { key: getKey(stimulus.event) }) ?? [],
+    )
+  }
+
+  findEdge(from: PlannedStep, choice: EventChoice): PlannedStep | undefined {
+    const { key, drawn } = choice
+    const event = drawn?.event ?? restoreEvent(key, this.arbitraries)
+    const edge = event && this.step(from, { event }, choice)
+    return drawn === undefined ? (this.listFixedEdges(from).find((fixed) => fixed.key === key) ?? edge) : edge
+  }
+
+  getCoverage(paths: readonly PlannedPath[]): ModelCoverage {
+    return measureCoverage(
+      this.settings.machine,
+      paths.flat().map((step) => this.getNode(step)),
+    )
+  }
+
+  /**
+   * Sends one event from the state after `from`. Returns undefined if the machine does not accept the event.
+   *
+   * @param mayBeIgnored Whether to return an edge even if the event takes no transition.
+   */
+  step(from: PlannedStep, stimulus: Stimulus, choice: EventChoice, mayBeIgnored = false): PlannedStep | undefined {
+    const node = from.state.status === 'active' ? tryStep(this.settings, this.getNode(from), stimulus) : undefined
+    if (node === undefined) return undefined
+    if (node.transitions.length > 0) return this.toEdge(node, choice)
+    return mayBeIgnored ? { ...this.toEdge(node, choice), isIgnored: true } : undefined
+  }
+
+  private toEdge(node: ModelNode, { key, drawn }: EventChoice): PlannedStep {
+    // Copy the snapshot to get a unique map key, because a transition that changes nothing may return the same object.
+    const state = { ...node.snapshot }
+    this.nodes.set(state, node)
+    return { key, drawn, event: node.stimulus.event, state }
+  }
+}

@@ -1,0 +1,137 @@
+/** The types and helpers that enumerated, random and user-supplied model paths share. */
+
+import type { AnyMachineSnapshot, EventObject } from 'xstate'
+import { uniqueBy } from '#actor-model/base/collections'
+import { formatStatePath } from '#runtime/actor-system/statechart/coverage'
+import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
+import { getActiveStates } from '#runtime/actor-system/statechart/xstate-internals'
+import type { ModelCoverage } from '../../graph/coverage.ts'
+import { formatValue } from '../../graph/identity.ts'
+import type { DrawnEvent } from './payloads.ts'
+
+/** An event to try as the next step of a path. */
+export interface EventChoice {
+  /** Identifies the event, with its payload, as text. */
+  readonly key: string
+  /** Set if a fast-check arbitrary has generated the payload. */
+  readonly drawn?: DrawnEvent | undefined
+}
+
+/** An event, and the snapshot to which it leads. */
+export interface PlannedStep extends EventChoice {
+  readonly event: EventObject
+  readonly state: AnyMachineSnapshot
+  /** Set if the event takes no transition, because a guard refuses it or no active state handles it. */
+  readonly isIgnored?: boolean
+  /** Set if the event does not wait for the previous one to settle. The `key` says so too. */
+  readonly overlap?: Overlap
+}
+
+/** When an event follows one that has not settled: at once, or after half the time that the other needs. */
+export const OVERLAPS = ['at once', 'halfway'] as const
+export type Overlap = (typeof OVERLAPS)[number]
+
+/** A path through the model. Its first step is the state in which the model starts. */
+export type PlannedPath = readonly PlannedStep[]
+
+export interface PathSource {
+  readonly paths: readonly PlannedPath[]
+  /** The shortest path to each snapshot, nearest first. Present if the snapshots were enumerated. */
+  readonly shortestPaths?: readonly PlannedPath[]
+  /** The types of the events that the model is known to take. */
+  readonly takenEvents: ReadonlySet<string>
+  /** Whether a limit such as `maxDepth` has left some of the model's snapshots unexplored. */
+  readonly isBounded: boolean
+  /** Returns the edge for an event, or undefined if the model does not accept the event in the state of `from`. */
+  findEdge(from: PlannedStep, choice: EventChoice): PlannedStep | undefined
+  /** Lists events with which the shrinker can look for a shorter path. Absent if all paths were enumerated. */
+  listChoices?(from: PlannedStep): readonly EventChoice[]
+  /** Lists the edges that a user may choose besides the planned ones and those of `listChoices`. */
+  listEdges?(from: PlannedStep): readonly PlannedStep[]
+  getCoverage(paths: readonly PlannedPath[]): ModelCoverage
+}
+
+export const getLastStep = (path: PlannedPath): PlannedStep => path.at(-1) as PlannedStep
+
+/** Identifies the state value after a step, without the context. */
+export const getStateKey = ({ state }: PlannedStep): string => listActiveKeys(state).join()
+
+export const removeRepeatedPaths = (paths: readonly PlannedPath[]): PlannedPath[] => uniqueBy(paths, getPathKey)
+
+export const startsWith = (path: PlannedPath, prefix: PlannedPath): boolean =>
+  prefix.every(({ key }, i) => i === 0 || key === path[i]?.key)
+
+/** Lists the steps with which the planned paths continue `prefix`. */
+export const listPlannedSteps = ({ paths }: PathSource, prefix: PlannedPath): PlannedStep[] =>
+  paths.filter((path) => startsWith(path, prefix)).flatMap((path) => path[prefix.length] ?? [])
+
+/** Makes `step` overlap the last step of `prefix`. Returns undefined if either is the setup or a timer. */
+export function addOverlap(prefix: PlannedPath, step: PlannedStep, overlap: Overlap): PlannedStep | undefined {
+  if (prefix.length === 1 || isTimerEvent(getLastStep(prefix).event) || isTimerEvent(step.event)) return undefined
+  return { ...step, key: `${step.key} ${overlap}`, overlap }
+}
+
+/** Splits the key of a step into that of its event, and its overlap. */
+export function parseStepKey(key: string): { readonly key: string; readonly overlap: Overlap | undefined } {
+  const overlap = OVERLAPS.find((each) => key.endsWith(` ${each}`))
+  return { key: overlap ? key.slice(0, -overlap.length - 1) : key, overlap }
+}
+
+/** Returns the step that an event takes after `prefix`, or undefined if the model does not accept the event. */
+export function takeEvent(source: PathSource, prefix: PlannedPath, choice: EventChoice): PlannedStep | undefined {
+  const { key, overlap } = parseStepKey(choice.key)
+  // A user's path may have an event that the model refuses, which is no edge.
+  const step =
+    source.findEdge(getLastStep(prefix), { key, drawn: choice.drawn }) ??
+    listPlannedSteps(source, prefix).find((planned) => planned.key === key)
+  return step && overlap ? addOverlap(prefix, step, overlap) : step
+}
+
+/** Builds the path that these events take from the start. Events that the model does not accept are skipped. */
+export function followEvents(source: PathSource, choices: readonly EventChoice[]): PlannedPath {
+  const path = (source.paths[0] as PlannedPath).slice(0, 1)
+  for (const choice of choices) {
+    const step = takeEvent(source, path, choice)
+    if (step !== undefined) path.push(step)
+  }
+  return path
+}
+
+/** Lists the keys of a test's `states` and `assertions` that apply: each active state's path, and then `*`. */
+export const listActiveKeys = (snapshot: AnyMachineSnapshot): string[] => [
+  ...getActiveStates(snapshot)
+    .filter(({ parent }) => parent)
+    .sort((a, b) => a.order - b.order)
+    .map(formatStatePath),
+  '*',
+]
+
+/** Whether the event is that of an `after` transition. */
+export const isTimerEvent = ({ type }: EventObject): boolean => type.startsWith('xstate.after.')
+
+/** Lists the event keys of a path, from which `followEvents` can rebuild the path. */
+export const listEventKeys = (path: readonly PlannedStep[]): string[] => path.slice(1).map(({ key }) => key)
+
+export const getPathKey = (path: readonly PlannedStep[]): string => listEventKeys(path).join('\n')
+
+/** Formats an event as its type and payload. A payload recorded from a cluster run is too large, and is omitted. */
+export const formatModelEvent = ({ type, ...payload }: EventObject): string =>
+  Object.keys(payload).length === 0 || '$delivery' in payload ? type : `${type} ${formatValue(payload)}`
+
+/** Formats a snapshot as `"open" with {"count":1}`, or as `the context {"count":1}` if the machine has no states. */
+export function formatSnapshot({ value, context }: AnyMachineSnapshot): string {
+  const state = formatStateValue(value)
+  if (state === '') return `the context ${formatValue(context)}`
+  const hasContext = Object.keys(context ?? {}).length > 0
+  return `"${state}"${hasContext ? ` with ${formatValue(context)}` : ''}`
+}
+
+export const formatStepEvent = ({ event, overlap }: PlannedStep): string =>
+  overlap ? `${formatModelEvent(event)} (${overlap})` : formatModelEvent(event)
+
+/** Formats the state value after a step, or the context if the machine has no states. */
+export const formatStepState = ({ state }: PlannedStep): string =>
+  formatStateValue(state.value) || formatSnapshot(state)
+
+export const formatPath = (path: PlannedPath): string =>
+  path.slice(1).map(formatStepEvent).join(' → ') || 'initial state'

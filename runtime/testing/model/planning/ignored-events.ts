@@ -1,0 +1,134 @@
+/** Finds the events that take no transition, because a guard refuses them or no active state handles them. */
+
+import type { AnyMachineSnapshot, EventObject } from 'xstate'
+import { deriveRandom } from '#actor-model/contract'
+import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
+import { getActiveStates } from '#runtime/actor-system/statechart/xstate-internals'
+import { createEventKeys } from '../../graph/identity.ts'
+import { startMachine } from '../../graph/machine-model.ts'
+import { type SearchSettings, tryStep } from '../../graph/search.ts'
+import { matchesEventType } from '../../graph/step.ts'
+import type { ParsedModelTest } from '../options/test-options.ts'
+import type { Arbitraries } from '../paths/lazy-model.ts'
+import {
+  type EventChoice,
+  formatModelEvent,
+  formatSnapshot,
+  type PathSource,
+  type PlannedStep,
+  removeRepeatedPaths,
+} from '../paths/path.ts'
+import { drawEvent, restoreEvent } from '../paths/payloads.ts'
+
+/** How many random payloads to try for each event type, in search of one that the guards refuse. */
+const PAYLOADS_TO_TRY = 10
+
+type Candidate = Omit<PlannedStep, 'state'>
+
+/** The events that a model ignores along its paths. XState's own events, such as timers, are excluded. */
+export class IgnoredEvents {
+  private readonly test: ParsedModelTest
+  private readonly settings: SearchSettings
+  private readonly source: PathSource
+  private readonly types: readonly string[]
+  private readonly arbitraries: Arbitraries
+  /** An event of each type from the paths. It supplies the payload in a state that has no sample. */
+  private readonly examples: ReadonlyMap<string, EventObject>
+  private readonly getKey = createEventKeys()
+
+  constructor(test: ParsedModelTest, settings: SearchSettings, source: PathSource) {
+    this.test = test
+    this.settings = settings
+    this.source = source
+    this.types = Object.keys(test.events).filter((type) => !type.startsWith('xstate.'))
+    this.arbitraries = new Map(Object.entries(test.payloads ?? {}))
+    this.examples = new Map(source.paths.flat().map(({ event }) => [event.type, event]))
+  }
+
+  /** Describes one refusal for each event type that a guard refuses, unless a path already tests such a refusal. */
+  listUnsentRefusals(): string[] {
+    const steps = [...new Set(this.source.paths.flat())]
+    return this.types.flatMap((type) => {
+      if (this.test.allowUnreached.includes(type)) return []
+      const guarded = steps.filter(({ state }) => hasGuardFor(state, type))
+      const isSent = guarded.some(({ event, isIgnored }) => isIgnored && event.type === type)
+      if (isSent) return []
+      for (const state of new Set(guarded.map((step) => step.state))) {
+        const [edge] = this.listEdges(state, [type])
+        if (edge !== undefined) return [`${formatModelEvent(edge.event)} in ${formatSnapshot(state)}`]
+      }
+      return []
+    })
+  }
+
+  /** Adds paths with one ignored event each. Such a path continues, because the damage may only show later. */
+  addToPaths(): PathSource {
+    const { source } = this
+    const isRandom = this.test.paths === 'random'
+    const copies: PlannedStep[][] = []
+    const insertionsByState = new Map<unknown, Set<string>>()
+    for (const path of source.paths)
+      for (const [i, { state }] of path.entries()) {
+        // Random walks rarely repeat a context or a payload, so those do not count as differences.
+        const stateKey = isRandom ? formatStateValue(state.value) : state
+        const insertions = insertionsByState.get(stateKey) ?? new Set<string>()
+        insertionsByState.set(stateKey, insertions)
+        const prefix = source.shortestPaths?.find((each) => each.at(-1)?.state === state) ?? path.slice(0, i + 1)
+        for (const edge of this.listEdges(state)) {
+          const insertion = [edge, path[i + 1]].map((each) => (isRandom ? each?.event.type : each?.key)).join('\n')
+          if (!insertions.has(insertion)) copies.push([...prefix, edge, ...path.slice(i + 1)])
+          insertions.add(insertion)
+        }
+      }
+    return {
+      ...source,
+      paths: removeRepeatedPaths([...source.paths, ...copies]),
+      findEdge: (from, choice) => source.findEdge(from, choice) ?? this.findEdge(from.state, choice),
+    }
+  }
+
+  private findEdge(state: AnyMachineSnapshot, { key, drawn }: EventChoice): PlannedStep | undefined {
+    const event = drawn?.event ?? restoreEvent(key, this.arbitraries)
+    if (event === undefined) return this.listEdges(state).find((edge) => edge.key === key)
+    return this.isIgnored(state, event) ? { key, drawn, event, state, isIgnored: true } : undefined
+  }
+
+  private listEdges(state: AnyMachineSnapshot, types = this.types): PlannedStep[] {
+    if (state.status !== 'active') return []
+    return types
+      .flatMap((type) => this.listCandidates(state, type))
+      .filter(({ event }) => this.isIgnored(state, event))
+      .map((candidate) => ({ ...candidate, state, isIgnored: true }))
+  }
+
+  private listCandidates(state: AnyMachineSnapshot, type: string): Candidate[] {
+    const toCandidate = (event: EventObject): Candidate => ({ key: this.getKey(event), event })
+    const samples = this.settings.events(state).filter((event) => event.type === type)
+    const candidates = samples.map(toCandidate)
+    const arbitrary = this.arbitraries.get(type)
+    if (arbitrary !== undefined)
+      for (let i = 0; i < PAYLOADS_TO_TRY; i++) {
+        const drawn = drawEvent(type, arbitrary, deriveRandom(this.test.seed ?? 1, 'ignored', i))
+        candidates.push({ key: drawn.key, drawn, event: drawn.event })
+      }
+    return candidates.length > 0 ? candidates : [toCandidate(this.examples.get(type) ?? { type })]
+  }
+
+  private isIgnored(state: AnyMachineSnapshot, event: EventObject): boolean {
+    if (state.status !== 'active') return false
+    const node = startMachine(this.settings.machine, undefined, state)
+    return tryStep(this.settings, node, { event })?.transitions.length === 0
+  }
+}
+
+/** Says why the event of an edge takes no transition. */
+export const explainIgnoredEvent = ({ state, event }: PlannedStep): string =>
+  hasGuardFor(state, event.type)
+    ? 'a guard of the model refuses this event'
+    : 'the model does not handle this event here'
+
+function hasGuardFor(snapshot: AnyMachineSnapshot, type: string): boolean {
+  return getActiveStates(snapshot)
+    .flatMap((node) => [...node.transitions.values()].flat())
+    .some(({ eventType, guard }) => guard !== undefined && matchesEventType(eventType, type))
+}

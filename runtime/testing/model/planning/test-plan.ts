@@ -1,0 +1,452 @@
+/** Validates a model test and generates its paths. */
+
+import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
+import { UsageError } from '#actor-model/options/usage-error'
+import { builtInMachines } from '#machines/catalogue'
+import { explainMachineCaption } from '#runtime/actor-system/statechart/captions'
+import { formatStatePath, listStateNodes, listTransitions } from '#runtime/actor-system/statechart/coverage'
+import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
+import { isWarningOn, parseWarningId } from '#runtime/cluster/config/warnings'
+import {
+  createDiagnostic,
+  createWarning,
+  type Diagnostic,
+  type Warning,
+  type WarningInput,
+} from '../../engine/verdict.ts'
+import type { ModelCoverage } from '../../graph/coverage.ts'
+import { formatValue } from '../../graph/identity.ts'
+import {
+  createMachineModel,
+  type MachineModelOptions,
+  resolveSettings,
+  startMachine,
+} from '../../graph/machine-model.ts'
+import type { SearchSettings } from '../../graph/search.ts'
+import {
+  handlesEventType,
+  isWildcard,
+  listHandledEventTypes,
+  listPathNodes,
+  matchesEventType,
+} from '../../graph/step.ts'
+import { chooseTimerOrder } from '../../graph/timer-order.ts'
+import {
+  hasConditionOrAssertion,
+  LIST_TRAVERSAL_OPTIONS,
+  type ModelTest,
+  type ParsedModelTest,
+  parseModelTest,
+} from '../options/test-options.ts'
+import { enumeratePaths } from '../paths/enumerated-paths.ts'
+import { followGivenPaths } from '../paths/given-paths.ts'
+import { LazyModel } from '../paths/lazy-model.ts'
+import { planOverlaps } from '../paths/overlap.ts'
+import {
+  formatModelEvent,
+  getStateKey,
+  isTimerEvent,
+  listActiveKeys,
+  type PathSource,
+  type PlannedPath,
+  type PlannedStep,
+} from '../paths/path.ts'
+import { generateRandomPaths, type WalkOptions } from '../paths/random-paths.ts'
+import { answersEveryEvent, findInvalidAnswer, hasAnswers } from '../steps/answers.ts'
+import { SequencePlanner } from './distinguishing-sequences.ts'
+import { IgnoredEvents } from './ignored-events.ts'
+
+export interface ModelPlan extends PathSource {
+  readonly test: ParsedModelTest
+  /** What the paths cover if they pass. */
+  readonly coverage: ModelCoverage
+  /** The untested states and events that make the verdict inconclusive. */
+  readonly gaps: readonly Diagnostic[]
+  readonly warnings: readonly Warning[]
+}
+
+type PlannedSource = PathSource & Pick<ModelPlan, 'warnings'>
+type ThrowIfProblem = (problem: string | undefined) => void
+
+/** @throws {UsageError} When the test is invalid. */
+export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, S>): ModelPlan {
+  const name = input?.machine?.id === undefined ? 'model' : `model "${input.machine.id}"`
+  const test = parseModelTest(input, name)
+  const reject: ThrowIfProblem = (problem) => {
+    if (problem !== undefined) throw new UsageError(`${name}: ${problem}`)
+  }
+  const planned = planPaths(test, reject)
+  reject(findInvalidAnswer(test.machine))
+  const source = addDistinguishingSequences(test, planned)
+  const { paths, takenEvents } = source
+  if (paths.length === 0) reject('no path ends in traversal.toState, so nothing would be tested')
+  const steps = [...new Set(paths.flat())]
+  reject(findUnknownState(test) ?? findUnknownUnseenEvent(test) ?? findMissingActionOrCheck(test, steps, takenEvents))
+  const coverage = source.getCoverage(paths)
+  const untested = [
+    ...findUntestedStates(test, steps, coverage),
+    ...findUntestedEvents(test, steps, takenEvents, coverage),
+  ]
+  const { gaps, warnings } = classifyUntested(test, untested, coverage)
+  const plan = planIgnoredEvents(
+    { ...source, test, coverage, gaps, warnings: [...source.warnings, ...warnings] },
+    reject,
+  )
+  if (!test.overlap) return plan
+  const overlaps = planOverlaps(source).filter(
+    (path) => findMissingActionOrCheck(test, path, takenEvents) === undefined,
+  )
+  if (overlaps.length === 0) reject('overlap: no two events follow each other, apart from timers. Remove the option.')
+  return { ...plan, paths: [...plan.paths, ...overlaps] }
+}
+
+function addDistinguishingSequences(test: ParsedModelTest, source: PlannedSource): PlannedSource {
+  if (!hasAnswers(test.machine)) return source
+  const needsNoConditions = answersEveryEvent(test.machine)
+  const canRun = ({ event, state }: PlannedStep): boolean =>
+    Object.hasOwn(test.events, event.type) && (needsNoConditions || hasCheck(test, state))
+  const { paths, warnings } = new SequencePlanner(test, source, canRun).plan()
+  return { ...source, paths, warnings: [...source.warnings, ...warnings] }
+}
+
+/** Adds the paths of `sendIgnoredEvents`, or a warning if that option is off and guards refuse events. */
+function planIgnoredEvents(plan: ModelPlan, reject: ThrowIfProblem): ModelPlan {
+  const { test } = plan
+  const isRecorded = plan.paths.some((path) => path.some(({ event }) => '$delivery' in event))
+  if (isRecorded && test.sendIgnoredEvents) reject('sendIgnoredEvents does not apply to recorded payloads')
+  if (isRecorded || !(test.sendIgnoredEvents || isWarningOn(test.warnings, 'refused-events'))) return plan
+  const ignored = new IgnoredEvents(test, resolveSettings(test.machine, toModelOptions(test)), plan)
+  if (test.sendIgnoredEvents) return { ...plan, ...ignored.addToPaths() }
+  const warnings = warnOfItems(ignored.listUnsentRefusals(), {
+    id: 'refused-events',
+    message: 'The following events were never sent in the states where a guard of the model refuses them.',
+    why: 'The test would pass even if your system accepted them there.',
+    fix: "set sendIgnoredEvents: true, which also sends the events that a state does not handle. If the guards only keep the model small, set warnings: { 'refused-events': 'off' }.",
+  })
+  return { ...plan, warnings: [...plan.warnings, ...warnings] }
+}
+
+function toModelOptions(test: ParsedModelTest): MachineModelOptions<AnyStateMachine> {
+  const { machine, traversal, fromState } = test
+  const { toState, limit: _limit, ...rest } = traversal
+  const options = { ...rest, fromState, stopWhen: traversal.stopWhen ?? toState }
+  const { events: listSamples } = resolveSettings(machine, options)
+  const hasWildcard = listStateNodes(machine).some(({ transitions }) => [...transitions.keys()].some(isWildcard))
+  if (!hasWildcard) return options
+  return {
+    ...options,
+    events: (snapshot: AnyMachineSnapshot) => addWildcardEvents(test, snapshot, listSamples(snapshot)),
+  }
+}
+
+/** A wildcard names no event, so it stands for the events that have an action, and that it matches. */
+function addWildcardEvents(
+  { events, payloads = {} }: ParsedModelTest,
+  snapshot: AnyMachineSnapshot,
+  samples: readonly EventObject[],
+): EventObject[] {
+  const named = listHandledEventTypes(snapshot)
+  const hasPayload = (type: string): boolean =>
+    Object.hasOwn(payloads, type) || samples.some((sample) => sample.type === type)
+  const matched = Object.keys(events)
+    .filter((type) => !type.startsWith('xstate.') && !named.has(type) && !hasPayload(type))
+    .filter((type) => handlesEventType(snapshot, type))
+  return [...samples, ...matched.map((type) => ({ type }))]
+}
+
+const OPTIONS_INVALID_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs']
+
+function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PlannedSource {
+  const { machine, paths, traversal } = test
+  const options = toModelOptions(test)
+  const settings = resolveSettings(machine, options)
+  const { toState = () => true } = traversal
+  for (const [option, value] of Object.entries(traversal)) {
+    if (value === undefined) continue
+    if (paths === 'random' && OPTIONS_INVALID_FOR_RANDOM_PATHS.includes(option))
+      reject(`traversal.${option} does not apply to random paths; set "count" and "length"`)
+    if (Array.isArray(paths) && !LIST_TRAVERSAL_OPTIONS.includes(option))
+      reject(`traversal.${option} does not apply to a list of paths, which takes only "input" and "events"`)
+  }
+  if (paths === 'random') return planRandomPaths(test, settings, toState, reject)
+  if (Array.isArray(paths)) {
+    const given = followGivenPaths(settings, traversal.input, paths, reject, test.sendIgnoredEvents)
+    return { ...given, warnings: warnOfSearch(settings.log.impureGuards, []) }
+  }
+  const canFollow = (path: PlannedPath): boolean =>
+    traversal.serializeState === undefined || isPathOfMachine(test, settings, path)
+  const model = createFiniteModel(test, options, reject)
+  const warnings = warnOfSearch(model.warnings, model.assumptions)
+  const source = enumeratePaths(model, paths, { toState, canFollow })
+  if (traversal.serializeState === undefined || source.paths.length === 0) return { ...source, warnings }
+  // `serializeState` has merged different snapshots, so follow the events again to compute the exact snapshots.
+  const events = source.paths.map((path) => path.slice(1).map(({ event }) => event))
+  return {
+    ...followGivenPaths(settings, traversal.input, events, reject),
+    takenEvents: source.takenEvents,
+    isBounded: true,
+    warnings,
+  }
+}
+
+/** Whether the machine goes through the states of a path if no snapshots are merged. */
+function isPathOfMachine(test: ParsedModelTest, settings: SearchSettings, path: PlannedPath): boolean {
+  const model = new LazyModel(settings, startMachine(test.machine, test.traversal.input, test.fromState))
+  let actual = model.root
+  for (const step of path.slice(1)) {
+    const next = model.listFixedEdges(actual).find(({ event }) => formatValue(event) === formatValue(step.event))
+    if (next === undefined || getStateKey(next) !== getStateKey(step)) return false
+    actual = next
+  }
+  return true
+}
+
+function createFiniteModel(
+  { machine, traversal: { limit, maxDepth, maxStates } }: ParsedModelTest,
+  options: MachineModelOptions<AnyStateMachine>,
+  reject: ThrowIfProblem,
+) {
+  const isBounded = maxDepth !== undefined || maxStates !== undefined
+  if (!isBounded && builtInMachines.some(({ config }) => config === machine.config))
+    reject(
+      'this machine is a part of Kubernetes, whose events come from the other components. To generate and replay its paths, use createMachineModel. To test it in a cluster, write a model of what a user does; see docs/guides/built-in-machines.md',
+    )
+  const model = createMachineModel(machine, limit === undefined ? options : { maxStates: limit, ...options })
+  for (const { path, ...exception } of model.errors) {
+    const earlierEvents = path.steps.slice(1).map(({ event }) => event)
+    reject(describeException({ ...exception, earlierEvents }, 'a list of samples for it to the "payloads" option'))
+  }
+  if (!model.complete && !isBounded)
+    reject(
+      "the model has too many snapshots (combinations of state and context) to generate paths for; leave the context that does not matter out of traversal.serializeState, limit the context with guards, set traversal.maxDepth, or use paths: 'random'",
+    )
+  return model
+}
+
+function planRandomPaths(
+  test: ParsedModelTest,
+  settings: SearchSettings,
+  toState: WalkOptions['toState'],
+  reject: ThrowIfProblem,
+): PlannedSource {
+  const { machine, traversal, count = 30, length = 10, seed = 1, payloads = {} } = test
+  const arbitraries = new Map(Object.entries(payloads))
+  const root = startMachine(machine, traversal.input, test.fromState)
+  const { assumptions, hasGivenUpFiniteModel: hasGivenUp } = chooseTimerOrder(settings, root)
+  // Deadlines cost a walk nothing. But where they multiply the snapshots, a short walk would not reach the long timer.
+  const source = generateRandomPaths({ ...settings, tracksDeadlines: !hasGivenUp }, root, {
+    count,
+    length,
+    seed,
+    arbitraries,
+    toState,
+  })
+  for (const [event, { message, node }] of settings.errors) {
+    const earlierEvents = listPathNodes(node).map(({ stimulus }) => stimulus.event)
+    const exception = { event, message, state: formatStateValue(node.snapshot.value), earlierEvents }
+    reject(describeException(exception, 'a fast-check arbitrary for it to the "payloads" option'))
+  }
+  return { ...source, warnings: warnOfSearch(settings.log.impureGuards, hasGivenUp ? assumptions : []) }
+}
+
+const warnOfSearch = (impureGuards: Iterable<string>, timerAssumptions: readonly string[]): Warning[] => [
+  ...warnOfItems([...impureGuards], {
+    id: 'impure-guard',
+    message: 'A guard of the model reads the clock or a random number.',
+    why: 'The paths are generated with one fixed time and one random value, so they may miss an outcome of the guard.',
+    fix: 'use `after` for a deadline, or send the time or the random value in an event.',
+  }),
+  ...warnOfItems(timerAssumptions, {
+    id: 'timer-order',
+    message: "Some paths may fire the model's `after` timers in an impossible order.",
+    why: 'Such a path can fail although your system is correct.',
+    fix: 'leave a short, repeating timer out of the model, or exclude the impossible orders with traversal.filterEvents.',
+  }),
+]
+
+interface MachineException {
+  readonly event: string
+  readonly message: string
+  /** Empty if the machine has no states. */
+  readonly state: string
+  readonly earlierEvents: readonly EventObject[]
+}
+
+function describeException({ event, message, state, earlierEvents }: MachineException, remedy: string): string {
+  const place = state === '' ? '' : ` in the state "${state}"`
+  const path = earlierEvents.map(formatModelEvent).join(' → ')
+  const time = path === '' ? 'as the first event' : `after ${path}`
+  return `the machine threw on "${event}"${place}, ${time}: ${message.replace(/\.$/, '')}. If the event needs a payload, add ${remedy}.`
+}
+
+/** A state or an event that no path tests. */
+interface UntestedItem {
+  readonly gap: Diagnostic
+  /** Whether some path reaches a state that is one transition away from the untested state or event. */
+  readonly isAdjacent: boolean
+}
+
+/**
+ * Reports untested states and events. They make the verdict inconclusive (`gaps`), unless the user left them out by
+ * selecting paths or setting `fromState`. Untaken transitions only warn, because a guard may make them impossible.
+ */
+function classifyUntested(
+  test: ParsedModelTest,
+  untested: readonly UntestedItem[],
+  coverage: ModelCoverage,
+): Pick<ModelPlan, 'gaps' | 'warnings'> {
+  const { toState, stopWhen, filterEvents } = test.traversal
+  const isSelected = Array.isArray(test.paths) || (toState ?? stopWhen ?? filterEvents) !== undefined
+  if (isSelected) return { gaps: [], warnings: [] }
+  const gaps = untested.filter(({ isAdjacent }) => isAdjacent || test.fromState === undefined).map(({ gap }) => gap)
+  const warnings = warnOfItems(listUntakenTransitions(test, coverage), {
+    id: 'untaken-transitions',
+    message: 'No path takes the following transitions of the model.',
+    why: 'They were not tested. Usually a guard is false for every payload that was tried.',
+    fix: `add an entry to \`payloads\` that satisfies the guard, ${test.paths === 'random' ? 'raise `count` or `length`' : 'raise any limits in `traversal`'}, or list the event in \`allowUnreached\`.`,
+  })
+  return { gaps, warnings }
+}
+
+const warnOfItems = (details: readonly string[], warning: WarningInput): Warning[] =>
+  details.length === 0 ? [] : [createWarning({ ...warning, details })]
+
+/** Lists the transitions that no path takes. Shortest and simple paths are exempt, as they omit some by design. */
+function listUntakenTransitions(
+  { machine, paths, allowUnreached }: ParsedModelTest,
+  coverage: ModelCoverage,
+): string[] {
+  if (paths === 'shortest' || paths === 'simple') return []
+  return listStateNodes(machine)
+    .flatMap(listTransitions)
+    .filter(({ text, event }) => coverage.transitions.unreached.includes(text) && !allowUnreached.includes(event))
+    .filter((transition) => !isWildcard(transition.event) && joinsReachedStates(transition, coverage))
+    .map(({ text }) => text)
+}
+
+function findUnknownState({
+  machine,
+  events,
+  states,
+  assertions,
+  allowUnreached,
+}: ParsedModelTest): string | undefined {
+  const names = ['*', ...listStateNodes(machine).slice(1).map(formatStatePath)]
+  const used = {
+    states: Object.keys(states),
+    assertions: Object.keys(assertions),
+    allowUnreached: allowUnreached.filter((name) => !Object.hasOwn(events, name) && !isTimerEvent({ type: name })),
+  }
+  for (const [option, keys] of Object.entries(used)) {
+    const unknown = keys.find((key) => !names.includes(key))
+    if (unknown === undefined) continue
+    const advice = explainMachineCaption(machine, unknown) ?? `choose from ${names.join(', ')}`
+    return `${option}: there is no state "${unknown}"; ${advice}`
+  }
+  return undefined
+}
+
+function findUnknownUnseenEvent({ machine, events, warnings = {} }: ParsedModelTest): string | undefined {
+  const timers = listStateNodes(machine).flatMap(({ after }) => after.map(({ eventType }) => eventType))
+  const types = new Set([...Object.keys(events), ...timers])
+  for (const { name, subject } of Object.keys(warnings).map(parseWarningId))
+    if (name === 'unseen-step' && subject !== undefined && !types.has(subject))
+      return `warnings: ${name}: there is no event "${subject}"; choose from ${[...types].join(', ')}`
+  return undefined
+}
+
+/** Checks that every event but a timer has an action, and that every visited state has a check. */
+function findMissingActionOrCheck(
+  test: ParsedModelTest,
+  steps: readonly PlannedStep[],
+  taken: ReadonlySet<string>,
+): string | undefined {
+  const unknown = Object.keys(test.events).find((type) => !taken.has(type) && findTransitions(test, type).length === 0)
+  const hint = unknown === undefined ? '' : `. There is one for "${unknown}", which the model never takes`
+  for (const { event, state } of steps) {
+    if (event.type !== 'xstate.init' && !isTimerEvent(event) && !Object.hasOwn(test.events, event.type))
+      return `events: a path sends an event that has no function to carry it out; add an action for "${event.type}"${hint}`
+    if (!hasCheck(test, state))
+      return `states: a path reaches a state in which nothing is checked; add a condition or an assertion for "${listActiveKeys(state).at(-2) ?? '*'}"`
+  }
+  return unknown && `events: the model never takes "${unknown}", so its action would never run`
+}
+
+/** Lists the unreached states, and the transient states whose conditions or assertions would never run. */
+function findUntestedStates(test: ParsedModelTest, steps: PlannedPath, { states }: ModelCoverage): UntestedItem[] {
+  const visited = new Set(steps.flatMap(({ state }) => listActiveKeys(state)))
+  const isUntested = (name: string): boolean =>
+    states.unreached.includes(name) || (hasConditionOrAssertion(test, name) && !visited.has(name))
+  const isAllowed = (node: AnyStateMachine['root'] | undefined): boolean =>
+    node?.parent !== undefined && (test.allowUnreached.includes(formatStatePath(node)) || isAllowed(node.parent))
+  const targets = listStateNodes(test.machine)
+    .filter((node) => !states.unreached.includes(formatStatePath(node)))
+    .flatMap(listTransitions)
+    .flatMap((transition) => transition.targets.map(formatStatePath))
+  return listStateNodes(test.machine)
+    .filter((node) => node.parent !== undefined && !isAllowed(node))
+    .map(formatStatePath)
+    .filter(isUntested)
+    .map((name) => ({
+      gap: createUntestedDiagnostic(
+        `state ${name}`,
+        `no path stops in the state "${name}"`,
+        formatCoverageAdvice(test),
+      ),
+      isAdjacent: targets.includes(name) || !states.unreached.includes(name),
+    }))
+}
+
+/**
+ * Lists the events that no path sends, except those already explained by an unreached state. Either the `paths` option
+ * omits such an event, or its guard never passes, usually because it needs a payload.
+ */
+function findUntestedEvents(
+  test: ParsedModelTest,
+  steps: PlannedPath,
+  taken: ReadonlySet<string>,
+  coverage: ModelCoverage,
+): UntestedItem[] {
+  const planned = new Set(steps.map(({ event }) => event.type))
+  // A short name gives one action to several timers, and does not claim that each of them fires.
+  const timerActions = new Set(
+    steps.filter(({ event }) => isTimerEvent(event)).map(({ event }) => test.events[event.type]),
+  )
+  return Object.keys(test.events)
+    .filter((type) => !(isTimerEvent({ type }) && timerActions.has(test.events[type])))
+    .filter((type) => !planned.has(type) && !test.allowUnreached.includes(type))
+    .filter((type) => taken.has(type) || findTransitions(test, type).some((each) => joinsReachedStates(each, coverage)))
+    .map((type) => {
+      const advice = taken.has(type)
+        ? `Use paths: 'transitions' instead of '${test.paths}'`
+        : formatCoverageAdvice(test)
+      return {
+        gap: createUntestedDiagnostic(`event ${type}`, `no path takes the event "${type}"`, advice),
+        isAdjacent: true,
+      }
+    })
+}
+
+const joinsReachedStates = (
+  { source, targets }: ReturnType<typeof listTransitions>[number],
+  { states }: ModelCoverage,
+): boolean => [source, ...targets].every((node) => !states.unreached.includes(formatStatePath(node)))
+
+const formatCoverageAdvice = ({ paths }: ParsedModelTest): string =>
+  `Check the guards, ${paths === 'random' ? 'payloads, count and length' : 'payloads and bounds'}`
+
+const createUntestedDiagnostic = (property: string, problem: string, advice: string): Diagnostic =>
+  createDiagnostic({
+    kind: 'coverage',
+    property,
+    message: `${problem}, so it was not tested. ${advice}, or add it to allowUnreached.`,
+  })
+
+const findTransitions = ({ machine }: ParsedModelTest, type: string) =>
+  listStateNodes(machine)
+    .flatMap(listTransitions)
+    .filter(({ event }) => matchesEventType(event, type))
+
+/** Whether a condition, an assertion or an answer checks each step that leads to a snapshot. */
+export const hasCheck = (test: ParsedModelTest, snapshot: AnyMachineSnapshot): boolean =>
+  listActiveKeys(snapshot).some((key) => hasConditionOrAssertion(test, key)) || answersEveryEvent(test.machine)

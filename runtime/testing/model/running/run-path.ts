@@ -1,0 +1,293 @@
+/** The loop that runs a path of a model: in a test, under faults, while shrinking, and for the inspector. */
+
+import { getErrorMessage } from '#actor-model/base/error-message'
+import { UsageError } from '#actor-model/options/usage-error'
+import { withCheckedMatches } from '#runtime/actor-system/handles/checked-matches'
+import type { Simulation } from '#runtime/actor-system/simulation/simulation'
+import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { KubectlError } from '#runtime/cluster/commands/kubectl-result'
+import { RealClusterError } from '#runtime/cluster/real-connection/connection'
+import { getRedactor } from '#runtime/inspection/redaction/cluster-redactor'
+import { isAuthoringError, RunAbandonedError, RunEndedError } from '../../engine/errors.ts'
+import { withoutSoftAssertions } from '../../engine/evaluation/vitest-expect.ts'
+import { type Awaitable, inspectTask, isPromiseLike, type Task, waitFor, wrapTask } from '../../engine/task.ts'
+import { createDiagnostic, type Diagnostic, type RunResult } from '../../engine/verdict.ts'
+import type { ParsedModelTest } from '../options/test-options.ts'
+import {
+  formatStepEvent,
+  formatStepState,
+  getLastStep,
+  isTimerEvent,
+  type PlannedPath,
+  type PlannedStep,
+} from '../paths/path.ts'
+import { explainIgnoredEvent } from '../planning/ignored-events.ts'
+import { assertAnswer, type ExpectedAnswer, findExpectedAnswer, hasAnswers } from '../steps/answers.ts'
+import { formatChangedContext, getChangedContext } from '../steps/changed-context.ts'
+import type { LoggedStep } from '../steps/step-log.ts'
+import { ExternalRun } from './external-run.ts'
+import { findCluster, findSimulation, type PathOutcome, type PathRun, selectActive } from './path-run.ts'
+import { SimulatedRun, type SimulatedRunOptions } from './simulated-run.ts'
+import { withNewSystem } from './system-date.ts'
+
+/** Follows a run step by step, and may extend its path, as the clicks in the inspector do. An exception ends the run. */
+export interface PathController {
+  beforeStep(source: Cluster | Simulation | undefined): void
+  /** Called unless the step has ended the run. The run waits for the result, which is a step to add to its path. */
+  afterStep(taken: PlannedPath, logged: LoggedStep): Awaitable<PlannedStep | undefined>
+}
+
+export interface PathOptions extends SimulatedRunOptions {
+  readonly controller?: PathController
+  /** Called before each step, and at each poll in real time, so that a caller can tell a long run from a hung one. */
+  readonly onStepProgress?: (() => void) | undefined
+}
+
+/**
+ * Runs a path on a new system, so that its outcome depends on no other run.
+ *
+ * @throws {UsageError} When the test is invalid. Other mistakes, such as a ReferenceError, are thrown as they are.
+ */
+export function* runPath(test: ParsedModelTest, path: PlannedPath, options: PathOptions = {}): Task<PathOutcome> {
+  const overlapDelayMs = yield* measureOverlapDelay(test, path)
+  const { omission } = options
+  let actedIndex = -1
+  let lastAsyncIndex = -1
+  const notePromise = (value: unknown): void => {
+    if (!isPromiseLike(value)) return
+    lastAsyncIndex = actedIndex
+    // Up to the omitted action, the run is one that the model allows.
+    if (omission === undefined || actedIndex < omission.index) return
+    // The promise may wait for the omitted action for ever, or reject when nothing waits for it any more.
+    value.then(undefined, () => undefined)
+    throw new RunAbandonedError()
+  }
+  const onActionEnd = (): void => void actedIndex++
+  const outcome = yield* withNewSystem(test, (system) => {
+    const steps = runSteps(test, system, path, { ...options, overlapDelayMs, onActionEnd })
+    const task = inspectTask(withTeardown(test, system, steps, addTeardownError), notePromise)
+    return omission === undefined ? task : wrapTask(task, withoutSoftAssertions)
+  })
+  return { ...outcome, lastAsyncIndex }
+}
+
+function* runSteps(
+  test: ParsedModelTest,
+  system: unknown,
+  path: PlannedPath,
+  options: PathOptions & Pick<StepOptions, 'onActionEnd'> & { readonly overlapDelayMs: number },
+): Task<PathOutcome> {
+  const { overlapDelayMs, onActionEnd } = options
+  const cluster = findCluster(system)
+  const run: PathRun = cluster
+    ? new SimulatedRun(test, system, cluster, path, options)
+    : new ExternalRun(test, system, options.onStepProgress)
+  const checksAnswers = hasAnswers(test.machine)
+  let taken: PlannedPath = []
+  const steps = [...path]
+  for (const [i, step] of steps.entries()) {
+    options.onStepProgress?.()
+    taken = [...taken, step]
+    run.log.begin(step, { onlyWaits: isTimerEvent(step.event) && !Object.hasOwn(test.events, step.event.type) })
+    try {
+      options.controller?.beforeStep(cluster ?? findSimulation(system))
+      if (i === 0) run.start()
+      const interruptedAfterMs = path[i + 1]?.overlap && overlapDelayMs
+      const hasAction = i !== options.omission?.index
+      const expected = checksAnswers ? findExpectedAnswer(test, taken) : undefined
+      yield* runStep(test, system, run, taken, { hasAction, expected, onActionEnd, interruptedAfterMs })
+      const logged = run.log.steps[i] as LoggedStep
+      // After a refused command, the system is not in the state from which the later steps start.
+      if (run.hasEnded || logged.status === 'refused') break
+      const added = yield* waitFor(options.controller?.afterStep(taken, logged))
+      if (added !== undefined) steps.push(added)
+    } catch (error) {
+      run.end(error)
+      break
+    }
+  }
+  return { ...run.finish(taken), path: taken, steps: run.log.steps }
+}
+
+/** The clusters that each test has run on. */
+const usedClusters = new WeakMap<Cluster, ParsedModelTest['setup']>()
+
+/**
+ * Runs a task on a system that `setup` has just returned, and in any case calls `teardown`.
+ *
+ * @param onError Combines the task's result with an exception from `teardown`. By default, the exception is thrown.
+ */
+export function* withTeardown<T>(
+  test: ParsedModelTest,
+  system: unknown,
+  task: Task<T>,
+  onError?: (result: T, error: unknown) => T,
+): Task<T> {
+  let result: T
+  try {
+    claimCluster(test, findCluster(system))
+    result = yield* task
+  } catch (error) {
+    try {
+      yield test.teardown?.(system)
+    } catch (teardownError) {
+      if (error instanceof RunAbandonedError) throw teardownError
+      if (error instanceof Error) error.message += `\n${describeLaterTeardownError(teardownError)}`
+    }
+    throw error
+  }
+  try {
+    yield test.teardown?.(system)
+    return result
+  } catch (error) {
+    if (onError === undefined) throw error
+    return onError(result, error)
+  }
+}
+
+function claimCluster({ setup }: ParsedModelTest, cluster: Cluster | undefined): void {
+  if (cluster === undefined) return
+  if (usedClusters.get(cluster) === setup)
+    throw new UsageError(
+      'setup returned a cluster that an earlier run has changed. Create the cluster in setup, or return base.fork().',
+    )
+  usedClusters.set(cluster, setup)
+}
+
+const TEARDOWN = 'teardown'
+
+/** Whether a path has failed only in its `teardown`. */
+export const isTeardownFailure = ({
+  result: {
+    failures: [failure],
+  },
+}: PathOutcome): boolean => failure?.kind === 'assertion' && failure.property === TEARDOWN
+
+const describeLaterTeardownError = (error: unknown): string =>
+  `Afterwards, teardown failed too: ${getErrorMessage(error)}`
+
+/** An exception from `teardown` fails a path that has passed. Otherwise it may be a mere effect, so it comes second. */
+function addTeardownError(outcome: PathOutcome, error: unknown): PathOutcome {
+  const { result } = outcome
+  if (error instanceof RunAbandonedError) throw error
+  for (const list of ['failures', 'inconclusive'] as const) {
+    const [first, ...rest] = result[list]
+    if (first === undefined) continue
+    const details = [...first.details, describeLaterTeardownError(error)]
+    return { ...outcome, result: { ...result, [list]: [{ ...first, details }, ...rest] } }
+  }
+  if (isAuthoringError(error) || error instanceof RealClusterError) throw error
+  const message = `teardown failed: ${getErrorMessage(error)}`
+  const position = { seed: result.seed, atMs: (outcome.cluster ?? outcome.simulation)?.now ?? 0 }
+  const isInconclusive = error instanceof RunEndedError && error.outcome === 'inconclusive'
+  const diagnostic = createDiagnostic({ kind: 'assertion', property: TEARDOWN, message, ...position })
+  return { ...outcome, error, result: { ...result, [isInconclusive ? 'inconclusive' : 'failures']: [diagnostic] } }
+}
+
+/** Returns how long the overlapping event of a path waits. "Halfway" needs a run that shows the whole time. */
+function* measureOverlapDelay(test: ParsedModelTest, path: PlannedPath): Task<number> {
+  const index = path.findIndex(({ overlap }) => overlap === 'halfway')
+  if (index < 0) return 0
+  const { steps } = yield* runPath({ ...test, lookAhead: 0 }, path.slice(0, index))
+  const { actedAtMs = 0, reachedAtMs = 0 } = steps[index - 1] ?? {}
+  return Math.max(0, Math.floor((reachedAtMs - actedAtMs) / 2))
+}
+
+interface StepOptions {
+  readonly hasAction: boolean
+  readonly expected: ExpectedAnswer | undefined
+  /** Called once the action has ended, also if the step has none. */
+  readonly onActionEnd: () => void
+  /** Set if the next event follows after this time, without waiting for the step's state. */
+  readonly interruptedAfterMs: number | undefined
+}
+
+/** Runs the last step of `path`: its action and answer, the conditions of its state, and then its assertions. */
+function* runStep(test: ParsedModelTest, system: unknown, run: PathRun, path: PlannedPath, options: StepOptions): Task {
+  const step = getLastStep(path)
+  const state = withCheckedMatches(step.state)
+  yield* run.verify()
+  if (!run.beginStep(path)) return run.log.complete('missed')
+  let answer: unknown
+  try {
+    if (options.hasAction) answer = yield test.events[step.event.type]?.(system, step.event, state)
+  } catch (error) {
+    if (step.overlap !== undefined && isRefusal(error)) return run.log.complete('refused')
+    throw error
+  }
+  if (run.hasEnded) return
+  run.log.noteActionEnd()
+  options.onActionEnd()
+  yield* run.verify()
+  const { expected } = options
+  if (expected !== undefined) yield* run.assert(() => assertAnswer(answer, expected))
+  if (options.interruptedAfterMs !== undefined) {
+    run.skipState(options.interruptedAfterMs)
+    return run.log.complete('overlapped')
+  }
+  if (!(yield* run.awaitState(path))) return run.log.complete('missed')
+  for (const [key, assertion] of selectActive(test.assertions, state)) {
+    if ((yield* run.assert(() => assertion(system, state))) === false)
+      throw new UsageError(
+        `assertions: "${key}" returned false, but an assertion fails by throwing. A condition belongs in "states".`,
+      )
+  }
+  yield* run.verify()
+  if (!run.hasEnded) run.log.complete('passed')
+}
+
+/** A command that was accepted, and has then waited in vain, shows a failure of the system. */
+const isRefusal = (error: unknown): boolean =>
+  error instanceof KubectlError && error.reason !== 'WaitTimeout' && error.reason !== 'NotSimulated'
+
+function formatStep(step: PlannedStep, index: number, path: PlannedPath): string {
+  const line = `  ${index}. ${index === 0 ? 'setup' : formatStepEvent(step)}: ${formatStepState(step)}`
+  if (path[index + 1]?.overlap) return `${line} (not awaited)`
+  return step.isIgnored ? `${line} (unchanged: ${explainIgnoredEvent(step)})` : line
+}
+
+/** One step of a failing path, as redacted JSON data. */
+export interface ModelFailureStep {
+  /** The event with its payload, as text. The first step has `setup`. */
+  readonly event: string
+  /** The state that the model expects after the event, as text. */
+  readonly state: string
+  /** The top-level fields of the model's context that the event changed. The first step has all fields. */
+  readonly context: Readonly<Record<string, unknown>>
+}
+
+export function listFailureSteps({ path, cluster }: PathOutcome): ModelFailureStep[] {
+  const redactor = getRedactor(cluster)
+  return path.map((step, i) => ({
+    event: i === 0 ? 'setup' : redactor.redactText(formatStepEvent(step)),
+    state: redactor.redactText(formatStepState(step)),
+    context: getChangedContext(path, i, redactor),
+  }))
+}
+
+/** Returns the result of a run, with its steps among the details of each failure and inconclusive result. */
+export function addPathToDiagnostics(outcome: Pick<PathOutcome, 'result' | 'path' | 'cluster'>): RunResult {
+  const { result, path } = outcome
+  const add = (each: Diagnostic, lines: readonly string[]): Diagnostic => ({
+    ...each,
+    details: ['Steps and expected states:', ...lines, ...each.details],
+  })
+  return {
+    ...result,
+    failures: result.failures.map((each) => add(each, formatStepsWithContext(outcome))),
+    // Only a failed run keeps its cluster, without which the context could not be redacted.
+    inconclusive: result.inconclusive.map((each) => add(each, path.map(formatStep))),
+  }
+}
+
+function formatStepsWithContext({ path, cluster }: Pick<PathOutcome, 'path' | 'cluster'>): string[] {
+  const redactor = getRedactor(cluster)
+  return path.map((step, i) => {
+    const line = formatStep(step, i, path)
+    const context = formatChangedContext(getChangedContext(path, i, redactor))
+    // A machine without states has its whole context in place of a state.
+    const hasStates = formatStateValue(step.state.value) !== ''
+    return context !== '' && hasStates ? `${line} with ${context}` : line
+  })
+}

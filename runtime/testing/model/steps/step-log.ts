@@ -1,0 +1,90 @@
+/** Notes how the steps of a path end, and when they happen, so that a replay can put them into its trace. */
+
+import { createRecording, type RecordingPosition } from '#runtime/actor-system/replay/record'
+import { Simulation } from '#runtime/actor-system/simulation/simulation'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { listActiveKeys, type PlannedStep } from '../paths/path.ts'
+
+/** One step of a run. A system without a simulated cluster has no times, but a simulation has positions. */
+export interface LoggedStep {
+  /**
+   * Absent if the step has ended the run. Only a step that has `passed` was checked. Its state is `missed` if a timer has
+   * ended it during a generated fault, and `overlapped` if the next event did not wait. That event may then be `refused`.
+   */
+  readonly status?: 'passed' | 'missed' | 'overlapped' | 'refused'
+  /** Set if the step claims a change, by its action or by a timer, and no condition has shown one. */
+  readonly unseen?: 'action' | 'timer'
+  /** The virtual time at which the action returned. */
+  readonly actedAtMs?: number | undefined
+  /** The virtual time at which the step was complete. */
+  readonly endedAtMs?: number | undefined
+  readonly start?: RecordingPosition | undefined
+  /** Absent if the step has ended the run. */
+  readonly end?: RecordingPosition | undefined
+  /** The virtual time since which all conditions of the state have been true. */
+  readonly reachedAtMs?: number | undefined
+}
+
+export class StepLog {
+  readonly steps: LoggedStep[] = []
+  private readonly cluster: Cluster | undefined
+  private readonly simulation: Simulation | undefined
+  private onlyWaits = false
+  private activeKeys: readonly string[] = []
+  /** The time since which each condition of the current step has been true, or Infinity while it is false. */
+  private readonly trueSinceMs = new Map<string, number>()
+
+  constructor(source?: Cluster | Simulation) {
+    if (source instanceof Simulation) this.simulation = source
+    else this.cluster = source
+  }
+
+  /**
+   * @param options.onlyWaits Whether the event is a timer without an action. The model stays in its previous state
+   *   during that wait, so the step starts only when its conditions become true, if they do.
+   */
+  begin({ state }: PlannedStep, { onlyWaits }: { readonly onlyWaits: boolean }): void {
+    this.onlyWaits = onlyWaits
+    this.activeKeys = listActiveKeys(state)
+    this.trueSinceMs.clear()
+    this.steps.push({ start: this.getPosition() })
+  }
+
+  /** Notes the result of the condition with this key in the test's `states`. */
+  observe(key: string, isTrue: boolean): void {
+    if (this.cluster === undefined || !this.activeKeys.includes(key)) return
+    // This runs inside the condition, where a read of `cluster.now` would keep idle time from being skipped.
+    const sinceMs = Math.min(this.trueSinceMs.get(key) ?? Infinity, this.cluster.clock.now)
+    const nextSinceMs = isTrue ? sinceMs : Infinity
+    if (nextSinceMs === this.trueSinceMs.get(key)) return
+    this.trueSinceMs.set(key, nextSinceMs)
+    const latestMs = Math.max(...this.trueSinceMs.values())
+    const reachedAtMs = Number.isFinite(latestMs) ? latestMs : undefined
+    if (reachedAtMs === this.steps.at(-1)?.reachedAtMs) return
+    this.update({ reachedAtMs })
+    if (this.onlyWaits && reachedAtMs !== undefined) this.update({ start: this.getPosition() })
+  }
+
+  noteActionEnd(): void {
+    this.update({ actedAtMs: this.cluster?.clock.now })
+  }
+
+  noteUnseen(unseen: NonNullable<LoggedStep['unseen']>): void {
+    this.update({ unseen })
+  }
+
+  complete(status: NonNullable<LoggedStep['status']>): void {
+    this.update({ status, endedAtMs: this.cluster?.clock.now, end: this.getPosition() })
+  }
+
+  private update(changes: LoggedStep): void {
+    this.steps.push({ ...this.steps.pop(), ...changes })
+  }
+
+  private getPosition(): RecordingPosition | undefined {
+    const system = (this.cluster ?? this.simulation)?.system
+    if (!system?.hasRecording) return undefined
+    const { end, operations } = this.cluster?.history.recording ?? createRecording(system, undefined)
+    return { ...end, operations: operations.length }
+  }
+}

@@ -1,0 +1,107 @@
+/** Chooses which fault points the default search tries, and reports how many it has tried. A point is one fault at one site. */
+
+import { uniqueBy } from '#actor-model/base/collections'
+import { listSpawnedActors } from '#runtime/actor-system/handles/spawned'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { type Fault, getTimerTrigger } from '#runtime/faults/kinds'
+import { createWarning, type PointCoverage, type RunResult, type Warning } from '../engine/verdict.ts'
+import { type FaultSite, listSites } from './systematic/fault-points.ts'
+import { WriteObserver } from './systematic/writes.ts'
+
+/** How many points a whole test tries by default. */
+export const DEFAULT_BUDGET = 60
+
+/** The observation of the user's code in a run without faults. */
+export interface SiteObservation {
+  /** Ends the observation of controllers and programs. Spawned actors have sites in the look-ahead too. */
+  endScript(): void
+  /** Ends the observation, and lists the sites. */
+  finish(): FaultSite[]
+}
+
+/**
+ * Starts to observe the user's code in a run without faults.
+ *
+ * @param action The action of the script that begins now. The points count their requests and timers from it.
+ */
+export function observeSites(cluster: Cluster, action: number): SiteObservation {
+  const observer = new WriteObserver(cluster, 'user code')
+  let ofScript: readonly FaultSite[] | undefined
+  return {
+    endScript() {
+      ofScript = listSites(observer)
+      if (listSpawnedActors(cluster.system).length === 0) observer.unsubscribe()
+    },
+    finish() {
+      observer.unsubscribe()
+      const all = listSites(observer)
+      const sites = [...all.filter(isOfActor), ...(ofScript ?? all).filter((site) => !isOfActor(site))]
+      return sites.map((site) => ({ ...site, faults: site.faults.map((fault) => ({ ...fault, anchor: { action } })) }))
+    },
+  }
+}
+
+const isOfActor = ({ ranks }: FaultSite): boolean => ranks !== undefined
+
+/** @param kinds The option `faults`, as a list. */
+function isSelected(fault: Fault, kinds: readonly string[]): boolean {
+  if (kinds.includes('default') || kinds.includes('all')) return true
+  return kinds.includes(fault.kind) || (kinds.includes('pods') && 'pods' in fault)
+}
+
+/**
+ * Lists the points in the order in which they are tried. The sites take turns, writes first, and handshakes wait until
+ * the others have finished. Of several sites with one key, only the first counts. The faults of a spawned actor have their
+ * own ranks, but the first of each kind comes at once, so that no number of sites keeps a kind out of the budget.
+ *
+ * @param selection The option `faults`.
+ */
+export function orderPoints(sites: readonly FaultSite[], selection: string | readonly string[] = 'default'): Fault[] {
+  const distinct = uniqueBy(sites, ({ key }) => key)
+  distinct.sort((a, b) => Number(a.isRead) - Number(b.isRead))
+  const isWanted = (fault: Fault): boolean => isSelected(fault, [selection].flat())
+  const takeTurns = (group: readonly FaultSite[]): Fault[] => {
+    const rotated = group
+      .filter((site) => !isOfActor(site))
+      .flatMap((site, position) => {
+        const faults = site.faults.filter(isWanted)
+        // Each site begins with another fault, so that a budget does not leave out the same kinds everywhere.
+        return faults.map((_, turn) => ({ turn, fault: faults[(position + turn) % faults.length] as Fault }))
+      })
+    const ranked = group
+      .flatMap(({ faults, ranks = [] }) => ranks.map((turn, i) => ({ turn, fault: faults[i] as Fault })))
+      .filter(({ fault }) => isWanted(fault))
+      .sort((a, b) => a.turn - b.turn)
+    const leading = uniqueBy(ranked, ({ fault }) => `${fault.kind} ${getTimerTrigger(fault) !== undefined}`)
+    const others = [...rotated, ...ranked.filter((point) => !leading.includes(point))].sort((a, b) => a.turn - b.turn)
+    return [...leading, ...others].map(({ fault }) => fault)
+  }
+  return [
+    ...takeTurns(distinct.filter(({ isAuxiliary }) => !isAuxiliary)),
+    ...takeTurns(distinct.filter(({ isAuxiliary }) => isAuxiliary)),
+  ]
+}
+
+/** @param results The runs of the points. */
+export function countPoints(results: readonly RunResult[], total: number): PointCoverage {
+  const tried = results.filter(({ faults }) => faults.length > 0).length
+  return { tried, unfired: results.length - tried, total }
+}
+
+export const formatPointCoverage = ({ tried, total }: PointCoverage): string =>
+  `${tried} of ${total} fault ${total === 1 ? 'point' : 'points'}`
+
+/** Says how to try the points for which the budget did not suffice, if there are any. */
+export function warnOfUntriedPoints(points: PointCoverage): Warning[] {
+  const { tried, unfired, total } = points
+  if (tried + unfired >= total) return []
+  return [
+    createWarning({
+      id: 'untried-faults',
+      property: 'fault points',
+      message: `Only ${tried} of ${total} possible faults at the calls and timers of your code were tested.`,
+      why: `Each fault needs a run of its own, and the \`budget\` option ended the test before the other ${total - tried - unfired}.`,
+      fix: `to test them all, set budget: ${total} (--budget ${total}).`,
+    }),
+  ]
+}

@@ -1,0 +1,106 @@
+/** What a comparison in a temporary folder cannot show: mounts, images and assumptions. */
+import { expect, test } from 'vitest'
+import { createTextFile, emptyFileSystem } from '#machines/container/files'
+import { runShellUntil, startShell } from '#machines/container/shell/shell'
+
+function run(script: string, image = 'busybox') {
+  const volume = { subPath: '', readOnly: false, files: emptyFileSystem.files.set('/a', createTextFile('a\n')) }
+  const mounts = [
+    { ...volume, volume: 'data', path: '/data' },
+    { ...volume, volume: 'config', path: '/config', readOnly: true, ownerGroup: 0 },
+    { ...volume, volume: 'single', path: '/single', subPath: '/a' },
+  ]
+  const container = { image, hostname: 'web', files: { ...emptyFileSystem, mounts }, hasOtherPrograms: false }
+  const [started, first] = startShell({
+    ...container,
+    argv: ['sh', '-c', script],
+    variables: {},
+    directory: '/',
+    now: 0,
+  })
+  const [{ exitCode }, rest] = runShellUntil(started, 5_000)
+  const features = [...first.assumptions, ...rest.assumptions].map(({ feature }) => feature)
+  return { exitCode, log: first.output.map(({ text }) => text).join(''), features }
+}
+
+test.each([
+  ['rm -rf /data', 'Device or resource busy'],
+  ['mv /data/a /single', 'Device or resource busy'],
+  ['sed -i 1d /single', 'Device or resource busy'],
+  ['sed -i 1d /config/a', 'Read-only file system'],
+  ['rm -f /config/a', 'Read-only file system'],
+  ['touch /config/a', 'Read-only file system'],
+  ['cp /data/a /config', 'Read-only file system'],
+  ['echo | tee /config/b', 'Read-only file system'],
+])('`%s` fails with "%s"', (script, error) => {
+  expect(run(script)).toEqual({ exitCode: 1, log: expect.stringContaining(error), features: [] })
+})
+
+test.each([
+  ['ls -l /data', 'busybox', ['process-environment']],
+  ['ls -l /data > /dev/null', 'busybox', []],
+  ['sleep 9 & sleep 1; ps', 'busybox', ['process-environment', 'process-environment']],
+  ['ls /etc', 'busybox', ['image-file']],
+  ['stat /data/a', 'busybox', ['process-environment']],
+  ['stat -c %a /config/a', 'busybox', ['process-environment']],
+  ['stat -Lc %a /config/a', 'busybox', []],
+  ['mkdir /opt/a', 'alpine', ['image-directory']],
+  ['TZ=Asia/Tokyo date', 'busybox', ['process-environment']],
+  ['TZ=Asia/Tokyo date -u', 'busybox', []],
+  ['date +%N', 'busybox', ['tool-variant']],
+  ['date +%N', 'debian', []],
+  ['tail -1 /data/a; tail -n1 /data/a /data/a; grep -A1 a /data/a', 'debian', []],
+  ['timeout 1 sleep 2', 'debian', ['tool-variant']],
+  ['echo | nc -l -p 80', 'busybox', ['tool-variant']],
+  ['cp -r /config/* /data', 'busybox', ['tool-variant']],
+  ['cp -rL /config/* /data; cp -r /config /data', 'busybox', []],
+  ['timeout 2 sleep 1', 'debian', []],
+])('`%s` in %s assumes %j', (script, image, features) => {
+  expect(run(script, image).features).toEqual(features)
+})
+
+test.each([
+  'echo -e a',
+  "echo 'a\\nb'",
+  "printf '\\x41'",
+  'printf -a',
+  '[ a == a ]',
+  '[ ! a -o b ]',
+  'trap : SIGTERM',
+  'sleep 1 & kill -SIGTERM $!',
+  'read -n1 a < /data/a',
+  'ls /data/none 2> /dev/null',
+  'echo > /config/a',
+  'wc /data/a',
+  'tail -1 /data/a /data/a',
+  'tail -1 -q /data/a',
+  'grep -A0 a /data/a',
+  'cat -n /data/a /data/a',
+  "echo | tr a '[x*]'",
+  'echo | tr a',
+  'echo 1e2 | sort -n',
+  "printf '1 b\\n1 a' | sort -nu",
+  'grep -r a',
+  "printf 'a\\0' | grep a",
+  "printf 'a\\r' | awk '{print $1}'",
+  "sed 's/a/\\1/' /data/a",
+  'printf a | sed p',
+  'cp -rv /config /data',
+  'busybox true',
+])('`%s` is reported only in an image that may lack BusyBox', (script) => {
+  expect(run(script, 'nginx').features).toEqual(['tool-variant'])
+  expect(run(script, 'nginx:alpine').features).toEqual([])
+})
+
+test.each([
+  ['/bin/bash -c :', 'alpine:3', 127],
+  ['/bin/bash -c :', 'debian', 0],
+  ['apk add bash; bash -c :', 'alpine', 0],
+  ['wget web', 'ubuntu', 127],
+])('`%s` in %s exits with %d', (script, image, exitCode) => {
+  expect(run(script, image).exitCode).toBe(exitCode)
+})
+
+test('a URL is refused without its password', () => {
+  expect(run('wget ftp://me:walrus@web').log).toBe("sh: not simulated: wget with the URL 'web'\n")
+})

@@ -1,0 +1,159 @@
+import { expect, test } from 'vitest'
+import type { Service } from '#protocol/objects'
+import { clusterHost, isUnknownHost } from '#runtime/cluster-state/references/hosts'
+import { appPod } from '#test/support/network-policies'
+import {
+  type Case,
+  database,
+  describeBroken,
+  GATEWAY_API,
+  NETWORKING_API,
+  object,
+  service,
+  workload,
+} from './fixtures.ts'
+
+const labels = { app: 'db' }
+const SERVICES = [
+  service('db', { ports: [{ port: 5432 }] }),
+  service('peers', { clusterIP: 'None' }),
+  service('mail', { type: 'ExternalName' }),
+  service('other/cache'),
+]
+
+function client(variable: string, pod = {}) {
+  const [name, value] = variable.split(/=(.*)/s)
+  return workload('web', { kind: 'StatefulSet', container: { env: [{ name, value }] }, pod })
+}
+
+test.each([
+  'DB_HOST=bd',
+  'PGHOST=bd',
+  'DB_HOST=bd\n',
+  'DB_HOST_NAME=bd',
+  'MONGO_HOSTNAME=bd',
+  'DB=user=shop host=bd dbname=shop',
+  'ConnectionStrings__Shop=Server=bd;Database=shop',
+  'DB=postgres://u:a/b@bd/shop',
+  'DB_DSN=u:p@tcp(bd:3306)/shop',
+  'DB=nats://u:p@bd,nats://u:p@db',
+  'API=dns:///api:9000',
+  'DB_SERVER=bd',
+  'DB_HOST=cache',
+  'DB=postgres://u:p@bd/shop',
+  'DB=jdbc:postgresql://bd:5432/shop',
+  'API=grpc://api:9000',
+  'API_ADDR=api:9000',
+  'KAFKA_BROKERS=db:5432,kafka:9092',
+  'DB_HOST=db.prod',
+  'DB_HOST=bd.default',
+  'DB_HOST=db.svc.cluster.local',
+  'DB_URL=bd.other.svc.cluster.local',
+  'DB=bd.default.svc:5432',
+  'DB_HOST=web-0.pears',
+  'DB_HOST=web-0.peers.prod',
+])('%s leads nowhere', (variable) => {
+  expect(describeBroken(clusterHost, [...SERVICES, client(variable)])).toContain('that Service never existed')
+})
+
+test.each([
+  'DB_HOST=db',
+  'DB=postgres://u:p@ss!word@db/shop',
+  'DB=postgres://u:12/ab@db/shop',
+  'DB_DSN=u:1234!@tcp(db:5432)/shop',
+  'API=http://db/users/a@b',
+  'DB=Server=db;Database=shop',
+  'TAGS=env=prod host=a',
+  'SHARD_URL=http://shard-%d',
+  'DB_HOST=cache.other',
+  'DB_ADDR=db.default.svc.cluster.local.:5432',
+  'DB_ADDR=web-0.peers:1',
+  'DB_ADDR=web-0.db:1',
+  'DB_ADDR=peers:1',
+  'DB_ADDR=mail:25',
+  'DB_HOST=web-0',
+  'DB_HOST=db.io',
+  'DB_HOST=db.local',
+  'DB_HOST=a.db.prod',
+  'DB_HOST=acme.dev',
+  'DB_HOST=acme-1.dev',
+  'DB_HOST=localhost',
+  'DB_HOST=10.0.0.1',
+  'DB_HOST=$(OTHER)',
+  'USE_HOST=true',
+  'BIND_HOST=eth0',
+  'RABBITMQ_VHOST=shop',
+  'HOST=shop',
+  'WEB_SERVER=puma',
+  'DB=postgres:16',
+  'IMAGE_URL=postgres:16',
+  'BUCKET_URL=s3://files',
+  'APP_URL=shop://open',
+  'NO_PROXY=a.b.svc:80',
+  'CORS_ORIGINS=http://shop',
+  'DOMAIN=default.svc.cluster.local',
+  'DB_URL=${URL:-postgres://bd}',
+  'CONFIG=upstream a {}\nproxy_pass http://a;',
+])('%s is not reported', (variable) => {
+  expect(describeBroken(clusterHost, [...SERVICES, client(variable)])).toBe('')
+})
+
+test.each<Case>([
+  ['nothing', true, []],
+  ['an operator', false, [database('db')]],
+  [
+    'the Prometheus operator',
+    false,
+    [client('URL=http://prometheus-operated'), object('monitoring.coreos.com/v1', 'Prometheus', 'main')],
+  ],
+  ['an alias', false, [client('DB_HOST=db', { hostAliases: [{ hostnames: ['db'] }] })]],
+  ['a search domain', false, [client('DB_HOST=db', { dnsConfig: { searches: ['corp'] } })]],
+  ['only resolver options', true, [client('DB_HOST=db', { dnsConfig: { options: [{ name: 'edns0' }] } })]],
+  ['a name server', false, [client('DB_HOST=db', { dnsConfig: { nameservers: ['10.0.0.1'] } })]],
+  ['the name of the pod', false, [client('DB_HOST=db', { hostname: 'db' })]],
+  ['a node', false, [object('v1', 'Node', '/db-rw')]],
+  ['an Ingress', false, [object(NETWORKING_API, 'Ingress', 'a', { spec: { rules: [{ host: 'db-rw' }] } })]],
+  ['an HTTPRoute', false, [object(GATEWAY_API, 'HTTPRoute', 'a', { spec: { hostnames: ['db-rw'] } })]],
+])('a host with %s is broken: %s', (_, isBroken, objects) => {
+  expect(describeBroken(clusterHost, [client('DB_HOST=db-rw'), ...objects]) !== '').toBe(isBroken)
+})
+
+test.each<Case>([
+  ['no selected workload', false, [workload('sql')]],
+  ['a StatefulSet that may grow', false, [workload('pg', { labels, kind: 'StatefulSet' }), workload('a', { labels })]],
+  ['another StatefulSet', true, [workload('sql', { labels, kind: 'StatefulSet' })]],
+  ['a Deployment', true, [workload('pg', { labels })]],
+  ['a hostname', false, [workload('sql', { labels, pod: { hostname: 'pg-12' } })]],
+  ['an operator', false, [workload('sql', { labels }), database('pg')]],
+])('the host of a pod with %s is broken: %s', (_, isBroken, objects) => {
+  const all = [client('DB_HOST=pg-12.peers'), service('peers', { clusterIP: 'None', selector: labels }), ...objects]
+  expect(describeBroken(clusterHost, all).includes('default/peers selects no pod with that hostname')).toBe(isBroken)
+})
+
+test('only the name of a pod under a Service with a selector needs that pod', () => {
+  const isUnknown = (host: string, spec: object) =>
+    isUnknownHost(appPod('web'), host, {
+      services: [service('db', spec) as Service],
+      otherHosts: [],
+      listPods: () => [],
+    })
+  expect(isUnknown('db-0.db', { clusterIP: 'None', selector: labels })).toBe(true)
+  expect(isUnknown('db', { clusterIP: 'None', selector: labels })).toBe(false)
+  expect(isUnknown('db-0.db', { clusterIP: 'None' })).toBe(false)
+})
+
+test('an external host resolves', () => {
+  expect(describeBroken(clusterHost, [client('DB_HOST=db')], { externalHosts: ['db'] })).toBe('')
+})
+
+test('the problem shows the address without its credentials', () => {
+  expect(describeBroken(clusterHost, [...SERVICES, client('DB=postgres://u:p@db:5433')])).toBe(
+    'names db:5433 in the variable DB, but the Service default/db never had that port (ports: 5432)',
+  )
+  expect(
+    describeBroken(clusterHost, [
+      object('v1', 'Secret', 'db', { data: { URL: btoa('postgres://u:p@db/shop') } }),
+      workload('web', { container: { envFrom: [{ secretRef: { name: 'db' } }] } }),
+    ]),
+  ).toBe('names db in the variable URL, but that Service never existed (Services: none)')
+})
