@@ -78,16 +78,6 @@ export const corednsMachine = setup({
   },
 }).createMachine({
   id: 'coredns',
-  meta: {
-    slide: {
-      title: 'How CoreDNS resolves names',
-      states: {
-        loading: 'Load the records: and answer SERVFAIL meanwhile',
-        serving: 'Answer queries: from the Services and EndpointSlices that it watches',
-      },
-      arrows: { 'loading > serving': 'all caches have synced' },
-    },
-  },
   description: 'Resolves cluster DNS names.',
   context: contextFromInput((input: CorednsInput) => ({
     ...input,
@@ -105,6 +95,16 @@ export const corednsMachine = setup({
     },
     serving: {
       on: { packet: { actions: 'answer the query' } },
+    },
+  },
+  meta: {
+    slide: {
+      title: 'How CoreDNS resolves names',
+      states: {
+        loading: 'Load the records: and answer SERVFAIL meanwhile',
+        serving: 'Answer queries: from the Services and EndpointSlices that it watches',
+      },
+      arrows: { 'loading > serving': 'all caches have synced' },
     },
   },
 })

@@ -167,22 +167,6 @@ export const metricsServerMachine = setup({
   },
 }).createMachine({
   id: 'metrics-server',
-  meta: {
-    ...USAGE_CAUSES,
-    slide: {
-      title: 'How metrics-server measures usage',
-      states: {
-        loading: 'Load: the nodes and the pods',
-        scraping: 'Scrape: the CPU and memory usage on every node',
-        idle: 'Wait: and serve metrics from the last two scrapes',
-      },
-      arrows: {
-        'loading > scraping': 'all caches have synced',
-        'scraping > idle': 'all nodes are done, or time is up',
-        'idle > scraping': 'the next scrape is due',
-      },
-    },
-  },
   description: 'Collects and serves the CPU and memory usage of pods and nodes.',
   context: initialContext((input: MetricsServerInput, clock) => ({
     ...input,
@@ -222,5 +206,21 @@ export const metricsServerMachine = setup({
       after: { 'scrape timeout': 'idle' },
     },
     idle: { after: { 'time until next scrape': 'scraping' } },
+  },
+  meta: {
+    ...USAGE_CAUSES,
+    slide: {
+      title: 'How metrics-server measures usage',
+      states: {
+        loading: 'Load: the nodes and the pods',
+        scraping: 'Scrape: the CPU and memory usage on every node',
+        idle: 'Wait: and serve metrics from the last two scrapes',
+      },
+      arrows: {
+        'loading > scraping': 'all caches have synced',
+        'scraping > idle': 'all nodes are done, or time is up',
+        'idle > scraping': 'the next scrape is due',
+      },
+    },
   },
 })

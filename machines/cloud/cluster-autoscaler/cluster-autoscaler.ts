@@ -41,41 +41,6 @@ export const clusterAutoscalerMachine = setup({
   actions: autoscalerActions,
 }).createMachine({
   id: 'cluster-autoscaler',
-  meta: {
-    slide: {
-      title: 'One scan of the cluster autoscaler',
-      states: {
-        idle: 'Sleep',
-        filteringPods: 'Find waiting pods: that fit on no existing or ordered node',
-        choosingPool: 'Grow one pool: the one that wastes least',
-        findingUnneededNodes: 'Find unneeded nodes: at most half used, and their pods fit elsewhere',
-        startingRemovals: 'Remove them: after 10 minutes',
-      },
-      owns: {
-        idle: ['starting', 'growing', 'coolingDown', 'updatingSoftTaints', 'ending'],
-        filteringPods: [
-          'beginning',
-          'initializing',
-          'updatingClusterState',
-          'removingUnregisteredInstances',
-          'checkingHealth',
-          'deletingFailedInstances',
-        ],
-        choosingPool: ['increasingSize'],
-      },
-      optional: ['choosingPool', 'startingRemovals'],
-      arrows: {
-        'idle > filteringPods': 'every 10 s',
-        'filteringPods > choosingPool': 'some',
-        'filteringPods > findingUnneededNodes': 'none',
-        'choosingPool > findingUnneededNodes': '',
-        'findingUnneededNodes > startingRemovals': 'no cooldown',
-        'findingUnneededNodes > idle': 'cooldown after a scale-up or failure',
-        'startingRemovals > idle': '',
-      },
-      sidePaths: ['halted', 'call.lost', 'request timeout'],
-    },
-  },
   description: 'Adds nodes for pods that cannot be scheduled, and removes nodes whose pods fit elsewhere.',
   context: contextFromInput(createAutoscalerContext),
   entry: 'start informers and recorder',
@@ -223,6 +188,41 @@ export const clusterAutoscalerMachine = setup({
           ],
         },
       },
+    },
+  },
+  meta: {
+    slide: {
+      title: 'One scan of the cluster autoscaler',
+      states: {
+        idle: 'Sleep',
+        filteringPods: 'Find waiting pods: that fit on no existing or ordered node',
+        choosingPool: 'Grow one pool: the one that wastes least',
+        findingUnneededNodes: 'Find unneeded nodes: at most half used, and their pods fit elsewhere',
+        startingRemovals: 'Remove them: after 10 minutes',
+      },
+      owns: {
+        idle: ['starting', 'growing', 'coolingDown', 'updatingSoftTaints', 'ending'],
+        filteringPods: [
+          'beginning',
+          'initializing',
+          'updatingClusterState',
+          'removingUnregisteredInstances',
+          'checkingHealth',
+          'deletingFailedInstances',
+        ],
+        choosingPool: ['increasingSize'],
+      },
+      optional: ['choosingPool', 'startingRemovals'],
+      arrows: {
+        'idle > filteringPods': 'every 10 s',
+        'filteringPods > choosingPool': 'some',
+        'filteringPods > findingUnneededNodes': 'none',
+        'choosingPool > findingUnneededNodes': '',
+        'findingUnneededNodes > startingRemovals': 'no cooldown',
+        'findingUnneededNodes > idle': 'cooldown after a scale-up or failure',
+        'startingRemovals > idle': '',
+      },
+      sidePaths: ['halted', 'call.lost', 'request timeout'],
     },
   },
 })

@@ -271,27 +271,6 @@ export const nodeRemovalMachine = setup({
   },
 }).createMachine({
   id: 'node-removal',
-  meta: {
-    slide: {
-      title: 'The cluster autoscaler removes one node',
-      states: {
-        tainting: 'Taint and cordon the Node',
-        tainted: 'Wait 5 s: then check its pods again',
-        evicting: 'Evict all pods: retry for 2 minutes',
-        waiting: 'Wait until they are gone',
-        deleting: 'Delete the instance',
-        failed: 'Remove the taint and the cordon',
-      },
-      arrows: {
-        'tainting > tainted > evicting > waiting > deleting': '',
-        'tainted > failed': 'a pod must stay',
-        'evicting > failed': 'still refused',
-        'waiting > failed': 'after 630 s',
-        'deleting > failed': 'the cloud refuses',
-      },
-      sidePaths: ['ended', 'call.lost', 'request timeout'],
-    },
-  },
   description: 'Taints and drains one unneeded node, and then deletes its instance.',
   context: contextFromInput((input: NodeRemovalInput) => ({
     ...input,
@@ -406,5 +385,26 @@ export const nodeRemovalMachine = setup({
       ),
     },
     ended: { entry: 'report result', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'The cluster autoscaler removes one node',
+      states: {
+        tainting: 'Taint and cordon the Node',
+        tainted: 'Wait 5 s: then check its pods again',
+        evicting: 'Evict all pods: retry for 2 minutes',
+        waiting: 'Wait until they are gone',
+        deleting: 'Delete the instance',
+        failed: 'Remove the taint and the cordon',
+      },
+      arrows: {
+        'tainting > tainted > evicting > waiting > deleting': '',
+        'tainted > failed': 'a pod must stay',
+        'evicting > failed': 'still refused',
+        'waiting > failed': 'after 630 s',
+        'deleting > failed': 'the cloud refuses',
+      },
+      sidePaths: ['ended', 'call.lost', 'request timeout'],
+    },
   },
 })

@@ -267,16 +267,6 @@ export const cloudApiMachine = setup({
   },
 }).createMachine({
   id: 'cloud-api',
-  meta: {
-    slide: {
-      title: 'How the cloud API serves calls',
-      states: {
-        healthy: 'Serve calls: for instances, node pools, load balancers, routes and disks',
-        degraded: 'Throttle calls: reject those above the rate limit, and serve the others',
-      },
-      arrows: { 'healthy > degraded': 'a fault sets a rate limit', 'degraded > healthy': 'the fault ends' },
-    },
-  },
   description: 'Serves the calls of cloud-controller-manager, the CSI driver and the cluster autoscaler.',
   context: contextFromInput(({ initialInstances, ...input }: CloudApiInput, { disk }) => ({
     ...input,
@@ -328,6 +318,16 @@ export const cloudApiMachine = setup({
         'cloud.request': { guard: 'rate limit is exceeded', actions: 'report throttling' },
         'cloud.restoreApi': { target: 'healthy', actions: 'remove rate limit' },
       },
+    },
+  },
+  meta: {
+    slide: {
+      title: 'How the cloud API serves calls',
+      states: {
+        healthy: 'Serve calls: for instances, node pools, load balancers, routes and disks',
+        degraded: 'Throttle calls: reject those above the rate limit, and serve the others',
+      },
+      arrows: { 'healthy > degraded': 'a fault sets a rate limit', 'degraded > healthy': 'the fault ends' },
     },
   },
 })

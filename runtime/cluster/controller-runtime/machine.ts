@@ -95,23 +95,6 @@ export const createObjectMachine = (reconciler: Reconciler) =>
     },
   }).createMachine({
     id: `${reconciler.name}-reconciler`,
-    meta: {
-      slide: {
-        title: `How the ${reconciler.name} controller reconciles an object`,
-        states: {
-          idle: 'Idle',
-          reconciling: 'Reconcile: run your function',
-          waitingForResponse: 'Call the API server',
-          waitingForExternalSystem: 'Call an external system',
-        },
-        arrows: {
-          'idle > reconciling': 'watch event or requeue',
-          'reconciling > waitingForResponse > reconciling': '',
-          'reconciling > waitingForExternalSystem > reconciling': '',
-          'reconciling > idle': 'it returns or throws',
-        },
-      },
-    },
     description: 'Runs the reconcile function for one object, one API request or external call at a time.',
     context: initialContext((input: ObjectReconcilerInput): Context => ({ ...input, ...IDLE })),
     initial: 'idle',
@@ -146,5 +129,22 @@ export const createObjectMachine = (reconciler: Reconciler) =>
         after: { 'request timeout': { target: 'reconciling', actions: ['cancel request', 'store timeout'] } },
       },
       deleted: { entry: 'report object deleted', type: 'final' },
+    },
+    meta: {
+      slide: {
+        title: `How the ${reconciler.name} controller reconciles an object`,
+        states: {
+          idle: 'Idle',
+          reconciling: 'Reconcile: run your function',
+          waitingForResponse: 'Call the API server',
+          waitingForExternalSystem: 'Call an external system',
+        },
+        arrows: {
+          'idle > reconciling': 'watch event or requeue',
+          'reconciling > waitingForResponse > reconciling': '',
+          'reconciling > waitingForExternalSystem > reconciling': '',
+          'reconciling > idle': 'it returns or throws',
+        },
+      },
     },
   })

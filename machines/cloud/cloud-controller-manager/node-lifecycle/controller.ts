@@ -86,31 +86,6 @@ export const cloudNodeLifecycleControllerMachine = setup({
   },
 }).createMachine({
   id: 'cloud-node-lifecycle-controller',
-  meta: {
-    slide: {
-      title: 'One pass of the cloud node lifecycle controller',
-      states: {
-        idle: 'Idle',
-        choosingNode: 'Check each Node',
-        checkingExistence: "Ask the cloud: about the Node's instance",
-        deletingNode: 'Delete the Node',
-        updatingTaints: 'Update the shutdown taint',
-      },
-      owns: { checkingExistence: ['checkingShutdown'] },
-      optional: ['updatingTaints'],
-      arrows: {
-        'idle > choosingNode': 'every 5 s',
-        'choosingNode > checkingExistence': 'not Ready',
-        'choosingNode > updatingTaints': 'Ready again: remove the taint',
-        'checkingExistence > deletingNode': 'deleted',
-        'checkingExistence > updatingTaints': 'otherwise: add the taint if it is stopped',
-        'choosingNode > idle': 'none is left',
-        'updatingTaints > choosingNode': 'next Node',
-        'deletingNode > choosingNode': 'next Node',
-      },
-      sidePaths: ['call.lost', 'request timeout'],
-    },
-  },
   description: 'Deletes the Nodes of deleted instances, and taints those of stopped instances.',
   context: initialContext((input: ControllerInput) => ({ ...input, nodes: SortedMap.of<Node>(), pending: [] })),
   initial: 'idle',
@@ -164,6 +139,31 @@ export const cloudNodeLifecycleControllerMachine = setup({
         'call.lost': DELETION_FAILED,
       },
       after: { 'request timeout': DELETION_FAILED },
+    },
+  },
+  meta: {
+    slide: {
+      title: 'One pass of the cloud node lifecycle controller',
+      states: {
+        idle: 'Idle',
+        choosingNode: 'Check each Node',
+        checkingExistence: "Ask the cloud: about the Node's instance",
+        deletingNode: 'Delete the Node',
+        updatingTaints: 'Update the shutdown taint',
+      },
+      owns: { checkingExistence: ['checkingShutdown'] },
+      optional: ['updatingTaints'],
+      arrows: {
+        'idle > choosingNode': 'every 5 s',
+        'choosingNode > checkingExistence': 'not Ready',
+        'choosingNode > updatingTaints': 'Ready again: remove the taint',
+        'checkingExistence > deletingNode': 'deleted',
+        'checkingExistence > updatingTaints': 'otherwise: add the taint if it is stopped',
+        'choosingNode > idle': 'none is left',
+        'updatingTaints > choosingNode': 'next Node',
+        'deletingNode > choosingNode': 'next Node',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
     },
   },
 })

@@ -49,26 +49,6 @@ export const cloudNodeAddressControllerMachine = setup({
 }).createMachine({
   id: 'cloud-node-address-controller',
   description: 'Copies the addresses of each instance to its Node every five minutes.',
-  meta: {
-    slide: {
-      title: 'One pass of the cloud node address controller',
-      states: {
-        choosingNode: 'Take the next Node',
-        fetchingMetadata: 'Ask the cloud: for the addresses of its instance',
-        patching: 'Update the Node: with the new addresses',
-        idle: 'Idle',
-      },
-      arrows: {
-        'choosingNode > fetchingMetadata': '',
-        'fetchingMetadata > patching': 'changed',
-        'fetchingMetadata > choosingNode': 'the same, or error',
-        'patching > choosingNode': '',
-        'choosingNode > idle': 'none is left',
-        'idle > choosingNode': 'every 5 min',
-      },
-      sidePaths: ['waitingForCache'],
-    },
-  },
   context: initialContext((input: ControllerInput) => ({ ...input, nodes: SortedMap.of<Node>(), pending: [] })),
   initial: 'waitingForCache',
   on: { 'cache.changed': { actions: 'store nodes' } },
@@ -99,6 +79,26 @@ export const cloudNodeAddressControllerMachine = setup({
     idle: {
       description: 'Waits for the next pass.',
       after: { 'node status update period': { target: 'choosingNode', actions: 'select initialized nodes' } },
+    },
+  },
+  meta: {
+    slide: {
+      title: 'One pass of the cloud node address controller',
+      states: {
+        choosingNode: 'Take the next Node',
+        fetchingMetadata: 'Ask the cloud: for the addresses of its instance',
+        patching: 'Update the Node: with the new addresses',
+        idle: 'Idle',
+      },
+      arrows: {
+        'choosingNode > fetchingMetadata': '',
+        'fetchingMetadata > patching': 'changed',
+        'fetchingMetadata > choosingNode': 'the same, or error',
+        'patching > choosingNode': '',
+        'choosingNode > idle': 'none is left',
+        'idle > choosingNode': 'every 5 min',
+      },
+      sidePaths: ['waitingForCache'],
     },
   },
 })

@@ -71,27 +71,6 @@ export const cloudNodeMachine = setup({
   },
 }).createMachine({
   id: 'cloud-node',
-  meta: {
-    slide: {
-      title: 'One new node in the cloud node controller',
-      states: {
-        idle: 'Idle',
-        fetchingMetadata: 'Ask the cloud: about the instance, if the Node has the uninitialized taint',
-        initializing: 'Initialize the Node: set its provider ID and zone, and remove the taint',
-        updatingAddresses: 'Write its addresses',
-        synced: 'Done',
-      },
-      owns: { initializing: ['rereading'] },
-      optional: ['fetchingMetadata', 'initializing', 'updatingAddresses'],
-      arrows: {
-        'idle > fetchingMetadata': 'a Node changes, or a retry',
-        'fetchingMetadata > initializing': 'otherwise',
-        'fetchingMetadata > idle': 'no match, or error: try again later',
-        'initializing > updatingAddresses > synced': '',
-      },
-      sidePaths: ['restoringLabels', 'call.lost', 'request timeout'],
-    },
-  },
   description: 'Sets the provider ID, labels and addresses of a new Node, and removes its uninitialized taint.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,
@@ -166,5 +145,26 @@ export const cloudNodeMachine = setup({
       always: 'idle',
     },
     synced: { description: 'The Node needs nothing more.', entry: 'finish sync', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One new node in the cloud node controller',
+      states: {
+        idle: 'Idle',
+        fetchingMetadata: 'Ask the cloud: about the instance, if the Node has the uninitialized taint',
+        initializing: 'Initialize the Node: set its provider ID and zone, and remove the taint',
+        updatingAddresses: 'Write its addresses',
+        synced: 'Done',
+      },
+      owns: { initializing: ['rereading'] },
+      optional: ['fetchingMetadata', 'initializing', 'updatingAddresses'],
+      arrows: {
+        'idle > fetchingMetadata': 'a Node changes, or a retry',
+        'fetchingMetadata > initializing': 'otherwise',
+        'fetchingMetadata > idle': 'no match, or error: try again later',
+        'initializing > updatingAddresses > synced': '',
+      },
+      sidePaths: ['restoringLabels', 'call.lost', 'request timeout'],
+    },
   },
 })

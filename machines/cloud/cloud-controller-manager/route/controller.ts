@@ -91,22 +91,6 @@ export const nodeRouteControllerMachine = setup({
 }).createMachine({
   id: 'node-route-controller',
   description: 'Keeps one cloud route for the pod CIDR of each Node.',
-  meta: {
-    slide: {
-      title: 'One pass of the route controller',
-      states: {
-        listingRoutes: "List the cloud's routes: each Node needs one to its pods",
-        changingRoutes: 'Change routes: create missing ones, and delete stale ones',
-        updatingConditions: 'Mark Nodes: NetworkUnavailable while they have no route',
-        idle: 'Idle',
-      },
-      arrows: {
-        'listingRoutes > changingRoutes > updatingConditions > idle': '',
-        'idle > listingRoutes': 'every 10 s',
-      },
-      sidePaths: ['waitingForCache'],
-    },
-  },
   context: initialContext((input: ControllerInput) => ({
     ...input,
     ...planRoutes(SortedMap.of(), []),
@@ -149,6 +133,22 @@ export const nodeRouteControllerMachine = setup({
     idle: {
       description: 'A pass starts every 10 s, with no backoff.',
       after: { 'rest of the period': 'listingRoutes' },
+    },
+  },
+  meta: {
+    slide: {
+      title: 'One pass of the route controller',
+      states: {
+        listingRoutes: "List the cloud's routes: each Node needs one to its pods",
+        changingRoutes: 'Change routes: create missing ones, and delete stale ones',
+        updatingConditions: 'Mark Nodes: NetworkUnavailable while they have no route',
+        idle: 'Idle',
+      },
+      arrows: {
+        'listingRoutes > changingRoutes > updatingConditions > idle': '',
+        'idle > listingRoutes': 'every 10 s',
+      },
+      sidePaths: ['waitingForCache'],
     },
   },
 })

@@ -143,27 +143,6 @@ export const serviceLoadBalancerMachine = setup({
   },
 }).createMachine({
   id: 'service-load-balancer',
-  meta: {
-    slide: {
-      title: 'One sync of the Service load balancer controller',
-      states: {
-        idle: 'Idle',
-        addingFinalizer: 'Add a finalizer: to the Service',
-        ensuring: 'Set up the load balancer: in the cloud, with the nodes as its targets',
-        deleting: 'Delete the load balancer: if the cloud has one',
-        removingFinalizer: 'Remove the finalizer',
-        updatingStatus: 'Write status: publish or clear the external address',
-      },
-      owns: { idle: ['gone'], deleting: ['checkingExistence'] },
-      arrows: {
-        'idle > addingFinalizer': 'a Service has the type LoadBalancer',
-        'idle > deleting': 'it is deleted, or changes its type',
-        'addingFinalizer > ensuring > updatingStatus > idle': '',
-        'deleting > removingFinalizer > updatingStatus': '',
-      },
-      sidePaths: ['deletingOrphan', 'call.lost', 'request timeout'],
-    },
-  },
   description: 'Creates, updates and deletes the cloud load balancer of one Service.',
   context: initialContext((input: ServiceLoadBalancerInput) => ({
     ...input,
@@ -250,5 +229,26 @@ export const serviceLoadBalancerMachine = setup({
       },
     },
     gone: { description: 'The Service has no load balancer.', entry: 'report actor stopped', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the Service load balancer controller',
+      states: {
+        idle: 'Idle',
+        addingFinalizer: 'Add a finalizer: to the Service',
+        ensuring: 'Set up the load balancer: in the cloud, with the nodes as its targets',
+        deleting: 'Delete the load balancer: if the cloud has one',
+        removingFinalizer: 'Remove the finalizer',
+        updatingStatus: 'Write status: publish or clear the external address',
+      },
+      owns: { idle: ['gone'], deleting: ['checkingExistence'] },
+      arrows: {
+        'idle > addingFinalizer': 'a Service has the type LoadBalancer',
+        'idle > deleting': 'it is deleted, or changes its type',
+        'addingFinalizer > ensuring > updatingStatus > idle': '',
+        'deleting > removingFinalizer > updatingStatus': '',
+      },
+      sidePaths: ['deletingOrphan', 'call.lost', 'request timeout'],
+    },
   },
 })

@@ -109,28 +109,6 @@ export const serviceEndpointsMachine = setup({
   },
 }).createMachine({
   id: 'service-endpoints',
-  meta: {
-    slide: {
-      title: 'One sync of the Endpoints controller',
-      states: {
-        idle: 'Idle',
-        deciding: "Compare: do the Endpoints list the Service's pods?",
-        creating: 'Create Endpoints: with the addresses of the pods',
-        updating: 'Update Endpoints: the addresses, and which are ready',
-        deleting: 'Delete Endpoints',
-      },
-      arrows: {
-        'idle > deciding': 'a Service or its pods change',
-        'deciding > creating': 'missing',
-        'deciding > updating': 'outdated',
-        'deciding > deleting': 'the Service is gone',
-        'deciding > idle': 'nothing to write',
-        'creating > idle': '',
-        'updating > idle': '',
-      },
-      sidePaths: ['call.lost', 'request timeout'],
-    },
-  },
   description: 'Maintains the Endpoints of one Service.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,
@@ -204,6 +182,28 @@ export const serviceEndpointsMachine = setup({
       after: { 'request timeout': { target: 'idle', actions: ['cancel request', 'requeue with backoff'] } },
     },
     notFound: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the Endpoints controller',
+      states: {
+        idle: 'Idle',
+        deciding: "Compare: do the Endpoints list the Service's pods?",
+        creating: 'Create Endpoints: with the addresses of the pods',
+        updating: 'Update Endpoints: the addresses, and which are ready',
+        deleting: 'Delete Endpoints',
+      },
+      arrows: {
+        'idle > deciding': 'a Service or its pods change',
+        'deciding > creating': 'missing',
+        'deciding > updating': 'outdated',
+        'deciding > deleting': 'the Service is gone',
+        'deciding > idle': 'nothing to write',
+        'creating > idle': '',
+        'updating > idle': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
   },
 })
 

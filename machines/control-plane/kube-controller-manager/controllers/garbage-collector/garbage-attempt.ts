@@ -12,36 +12,6 @@ import type { GcAttemptInput } from './messages.ts'
 export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine({
   id: 'garbage-attempt',
   description: 'Deletes one object whose owners are gone, or deals with the dependents of one that is being deleted.',
-  meta: {
-    slide: {
-      title: 'One object in the garbage collector',
-      states: {
-        starting: 'Take an object: it or its owner may be deleted',
-        checkingOwners: 'Look up its owners',
-        orphaning: 'Release its dependents: so that they stay',
-        deleting: 'Delete the object',
-        droppingReferences: 'Drop deleted owners: and keep the object',
-        removingFinalizer: 'Remove its finalizer: so that its deletion ends',
-        done: 'Done',
-      },
-      owns: {
-        starting: ['attemptingToDelete', 'evaluating'],
-        deleting: ['unblocking', 'checkingConflict'],
-        removingFinalizer: ['readingOwner'],
-      },
-      optional: ['checkingOwners', 'droppingReferences'],
-      arrows: {
-        'starting > checkingOwners': 'otherwise',
-        'starting > orphaning': 'deleted with cascade=orphan',
-        'starting > removingFinalizer': 'deleted with cascade=foreground, and no blocking dependent is left',
-        'checkingOwners > deleting': 'all owners are gone, or wait for its deletion',
-        'checkingOwners > droppingReferences': 'otherwise',
-        'orphaning > removingFinalizer > done': '',
-        'deleting > done': '',
-        'droppingReferences > done': '',
-      },
-    },
-  },
   context: contextFromInput((input: GcAttemptInput, delivery) => ({
     ...input,
     release: getFeatures(delivery).release,
@@ -244,5 +214,35 @@ export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine
     failed: { entry: 'report failure', type: 'final' },
     absent: { entry: 'report object absent', type: 'final' },
     blocked: { entry: 'report deletion blocked', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One object in the garbage collector',
+      states: {
+        starting: 'Take an object: it or its owner may be deleted',
+        checkingOwners: 'Look up its owners',
+        orphaning: 'Release its dependents: so that they stay',
+        deleting: 'Delete the object',
+        droppingReferences: 'Drop deleted owners: and keep the object',
+        removingFinalizer: 'Remove its finalizer: so that its deletion ends',
+        done: 'Done',
+      },
+      owns: {
+        starting: ['attemptingToDelete', 'evaluating'],
+        deleting: ['unblocking', 'checkingConflict'],
+        removingFinalizer: ['readingOwner'],
+      },
+      optional: ['checkingOwners', 'droppingReferences'],
+      arrows: {
+        'starting > checkingOwners': 'otherwise',
+        'starting > orphaning': 'deleted with cascade=orphan',
+        'starting > removingFinalizer': 'deleted with cascade=foreground, and no blocking dependent is left',
+        'checkingOwners > deleting': 'all owners are gone, or wait for its deletion',
+        'checkingOwners > droppingReferences': 'otherwise',
+        'orphaning > removingFinalizer > done': '',
+        'deleting > done': '',
+        'droppingReferences > done': '',
+      },
+    },
   },
 })

@@ -48,22 +48,6 @@ export const nodeRangeMachine = setup({
   },
 }).createMachine({
   id: 'node-range',
-  meta: {
-    slide: {
-      title: 'One new node in the node IPAM controller',
-      states: {
-        writing: "Assign pod addresses: write a free IP range to the Node's podCIDR",
-        assigned: 'Assigned: its pods get their IPs from this range',
-        rejected: 'Rejected: the range is free again',
-        unknown: 'Unknown: the range stays reserved',
-      },
-      arrows: {
-        'writing > assigned': 'written',
-        'writing > rejected': 'refused on the third try',
-        'writing > unknown': 'no answer',
-      },
-    },
-  },
   context: initialContext((input: NodeCidrWriterInput) => ({ ...input, tries: 0 })),
   initial: 'writing',
   states: {
@@ -88,6 +72,22 @@ export const nodeRangeMachine = setup({
       description: 'The patch may have been applied, so the CIDR stays reserved for this node.',
       entry: 'report unknown outcome',
       type: 'final',
+    },
+  },
+  meta: {
+    slide: {
+      title: 'One new node in the node IPAM controller',
+      states: {
+        writing: "Assign pod addresses: write a free IP range to the Node's podCIDR",
+        assigned: 'Assigned: its pods get their IPs from this range',
+        rejected: 'Rejected: the range is free again',
+        unknown: 'Unknown: the range stays reserved',
+      },
+      arrows: {
+        'writing > assigned': 'written',
+        'writing > rejected': 'refused on the third try',
+        'writing > unknown': 'no answer',
+      },
     },
   },
 })

@@ -29,29 +29,6 @@ export const persistentVolumeClaimMachine = setup({
   actions: claimBindingActions,
 }).createMachine({
   id: 'persistent-volume-claim',
-  meta: {
-    slide: {
-      title: 'One claim in the volume binder',
-      states: {
-        idle: 'Idle',
-        deciding: 'Find a volume: of the right class, size and access mode',
-        requestingProvisioning: 'Ask for a volume: from the provisioner of the StorageClass',
-        reserving: 'Bind: reserve the volume, then name it in the claim',
-        updatingStatus: 'Write status: Pending, Bound or Lost',
-      },
-      owns: { reserving: ['binding', 'markingVolume', 'settingVolumeName'] },
-      optional: ['updatingStatus'],
-      arrows: {
-        'idle > deciding': 'watch event or requeue',
-        'deciding > reserving': 'a volume fits, or is already bound',
-        'deciding > requestingProvisioning': 'none fits',
-        'deciding > updatingStatus': 'otherwise',
-        'reserving > updatingStatus > idle': '',
-        'requestingProvisioning > idle': 'the claim stays Pending',
-      },
-      sidePaths: ['assigningDefaultClass', 'call.lost', 'request timeout'],
-    },
-  },
   description: 'Binds one claim to a volume, or requests a new volume for it.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,
@@ -160,5 +137,28 @@ export const persistentVolumeClaimMachine = setup({
       after: onRequestTimeout,
     },
     notFound: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One claim in the volume binder',
+      states: {
+        idle: 'Idle',
+        deciding: 'Find a volume: of the right class, size and access mode',
+        requestingProvisioning: 'Ask for a volume: from the provisioner of the StorageClass',
+        reserving: 'Bind: reserve the volume, then name it in the claim',
+        updatingStatus: 'Write status: Pending, Bound or Lost',
+      },
+      owns: { reserving: ['binding', 'markingVolume', 'settingVolumeName'] },
+      optional: ['updatingStatus'],
+      arrows: {
+        'idle > deciding': 'watch event or requeue',
+        'deciding > reserving': 'a volume fits, or is already bound',
+        'deciding > requestingProvisioning': 'none fits',
+        'deciding > updatingStatus': 'otherwise',
+        'reserving > updatingStatus > idle': '',
+        'requestingProvisioning > idle': 'the claim stays Pending',
+      },
+      sidePaths: ['assigningDefaultClass', 'call.lost', 'request timeout'],
+    },
   },
 })

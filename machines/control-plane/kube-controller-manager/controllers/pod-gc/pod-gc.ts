@@ -126,26 +126,6 @@ export const podGarbageCollectorControllerMachine = setup({
   },
 }).createMachine({
   id: 'pod-garbage-collector-controller',
-  meta: {
-    slide: {
-      title: 'One pass of the pod garbage collector',
-      states: {
-        checkingNodes: 'Find garbage: such as pods of deleted nodes, or too many finished pods',
-        markingFailed: 'Mark the pod: as Failed, unless it has finished',
-        deleting: 'Delete the pod: with no grace period',
-        idle: 'Idle',
-      },
-      owns: { checkingNodes: ['deletingPods.choosing'] },
-      optional: ['markingFailed'],
-      arrows: {
-        'checkingNodes > markingFailed': 'next pod',
-        'markingFailed > deleting > checkingNodes': '',
-        'checkingNodes > idle': 'none is left',
-        'idle > checkingNodes': 'every 20 s',
-      },
-      sidePaths: ['waitingForCaches', 'call.lost', 'request timeout'],
-    },
-  },
   context: initialContext((input: PodGcInput) => ({
     ...input,
     pods: undefined,
@@ -222,6 +202,26 @@ export const podGarbageCollectorControllerMachine = setup({
       after: { 'request timeout': { target: 'idle', actions: 'cancel request' } },
     },
     idle: { entry: 'clear pod GC candidates', after: { 'check period': 'checkingNodes' } },
+  },
+  meta: {
+    slide: {
+      title: 'One pass of the pod garbage collector',
+      states: {
+        checkingNodes: 'Find garbage: such as pods of deleted nodes, or too many finished pods',
+        markingFailed: 'Mark the pod: as Failed, unless it has finished',
+        deleting: 'Delete the pod: with no grace period',
+        idle: 'Idle',
+      },
+      owns: { checkingNodes: ['deletingPods.choosing'] },
+      optional: ['markingFailed'],
+      arrows: {
+        'checkingNodes > markingFailed': 'next pod',
+        'markingFailed > deleting > checkingNodes': '',
+        'checkingNodes > idle': 'none is left',
+        'idle > checkingNodes': 'every 20 s',
+      },
+      sidePaths: ['waitingForCaches', 'call.lost', 'request timeout'],
+    },
   },
 })
 

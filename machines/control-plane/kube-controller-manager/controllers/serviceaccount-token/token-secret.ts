@@ -106,27 +106,6 @@ export const tokenSecretMachine = setup({
   },
 }).createMachine({
   id: 'token-secret',
-  meta: {
-    slide: {
-      title: 'One sync of the ServiceAccount token controller',
-      states: {
-        idle: 'Idle',
-        deciding: 'Check the Secret: and the ServiceAccount that it names',
-        populating: 'Fill the Secret: if it lacks the token, the CA certificate or the namespace',
-        deleting: 'Delete the Secret',
-      },
-      owns: { deciding: ['fetchingAccount'], populating: ['reading'] },
-      optional: ['populating'],
-      arrows: {
-        'idle > deciding': 'a token Secret or its account changes',
-        'deciding > populating': 'otherwise',
-        'deciding > deleting': 'the account is gone',
-        'populating > idle': '',
-        'deleting > idle': '',
-      },
-      sidePaths: ['call.lost', 'request timeout'],
-    },
-  },
   context: initialContext((input: ObjectReconcilerInput) => ({ ...input, secret: undefined, account: undefined })),
   initial: 'idle',
   states: {
@@ -212,5 +191,26 @@ export const tokenSecretMachine = setup({
       },
     },
     notFound: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the ServiceAccount token controller',
+      states: {
+        idle: 'Idle',
+        deciding: 'Check the Secret: and the ServiceAccount that it names',
+        populating: 'Fill the Secret: if it lacks the token, the CA certificate or the namespace',
+        deleting: 'Delete the Secret',
+      },
+      owns: { deciding: ['fetchingAccount'], populating: ['reading'] },
+      optional: ['populating'],
+      arrows: {
+        'idle > deciding': 'a token Secret or its account changes',
+        'deciding > populating': 'otherwise',
+        'deciding > deleting': 'the account is gone',
+        'populating > idle': '',
+        'deleting > idle': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
   },
 })

@@ -90,27 +90,6 @@ export const podEvictionMachine = setup({
   },
 }).createMachine({
   id: 'pod-eviction',
-  meta: {
-    slide: {
-      title: 'One pod in the taint eviction controller',
-      states: {
-        scheduled: "Check tolerations: the pod's node has a NoExecute taint",
-        tolerating: 'Wait: for tolerationSeconds',
-        marking: 'Mark the pod: as a target of disruption',
-        deleting: 'Delete the pod',
-        ended: 'Done',
-      },
-      owns: { marking: ['reading', 'checkingCondition'], ended: ['evicted'] },
-      arrows: {
-        'scheduled > tolerating': 'tolerated for a while',
-        'scheduled > marking': 'not tolerated',
-        'tolerating > marking': 'after that time',
-        'tolerating > ended': 'the taint or the pod is removed',
-        'marking > deleting > ended': '',
-      },
-      sidePaths: ['waiting', 'call.lost', 'request timeout'],
-    },
-  },
   description: 'Deletes one pod when it no longer tolerates the NoExecute taints of its node.',
   context: contextFromInput((input: PodEvictionInput) => ({
     ...input,
@@ -186,6 +165,27 @@ export const podEvictionMachine = setup({
       },
     },
     ended: { entry: 'report eviction ended', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One pod in the taint eviction controller',
+      states: {
+        scheduled: "Check tolerations: the pod's node has a NoExecute taint",
+        tolerating: 'Wait: for tolerationSeconds',
+        marking: 'Mark the pod: as a target of disruption',
+        deleting: 'Delete the pod',
+        ended: 'Done',
+      },
+      owns: { marking: ['reading', 'checkingCondition'], ended: ['evicted'] },
+      arrows: {
+        'scheduled > tolerating': 'tolerated for a while',
+        'scheduled > marking': 'not tolerated',
+        'tolerating > marking': 'after that time',
+        'tolerating > ended': 'the taint or the pod is removed',
+        'marking > deleting > ended': '',
+      },
+      sidePaths: ['waiting', 'call.lost', 'request timeout'],
+    },
   },
 })
 
