@@ -6,7 +6,7 @@
 import type { SchedulerExtender } from '#machines/control-plane/kube-scheduler/extenders/extender'
 import { type ExtenderRequest, type ExtenderResponse, toExtenderAddress } from '#protocol/extender'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import type { EventQueueItem } from '#runtime/actor-system/queue-item'
+import type { EventQueueItem } from '#runtime/actor-system/queue/queue-item'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { resolveSchedulerConfiguration } from '#runtime/cluster-state/options/scheduler-options'
 import { findRefusalReason } from './allowed-hosts.ts'

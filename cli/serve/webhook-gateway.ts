@@ -3,7 +3,7 @@
 import { Agent } from 'node:https'
 import { WEBHOOK_GATEWAY_ADDRESS, type WebhookHttpRequest } from '#protocol/webhook'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import type { EventQueueItem } from '#runtime/actor-system/queue-item'
+import type { EventQueueItem } from '#runtime/actor-system/queue/queue-item'
 import type { LiveClock } from './live-clock.ts'
 import { callWebhook } from './webhook-client.ts'
 

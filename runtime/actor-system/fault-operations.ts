@@ -2,8 +2,8 @@
 import type { EventObject } from 'xstate'
 import type { Address, Effect } from '#actor-model/contract'
 import type { ActorSystem, EventQueueItem } from './actor-system.ts'
-import { applyEffect } from './apply-effects.ts'
-import { createLocalQueueItem } from './scheduling.ts'
+import { createLocalQueueItem } from './state/scheduling.ts'
+import { applyEffect } from './stepping/apply-effects.ts'
 
 type Message = Pick<EventQueueItem, 'from' | 'to' | 'event' | 'number'>
 

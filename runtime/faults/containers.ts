@@ -18,7 +18,7 @@ import {
   containerActor,
 } from '#protocol/workload'
 import type { EventQueueItem } from '#runtime/actor-system/actor-system'
-import { wakeSleepingTimers } from '#runtime/actor-system/scheduling'
+import { wakeSleepingTimers } from '#runtime/actor-system/state/scheduling'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
 import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membership'
 import {

@@ -4,7 +4,7 @@ import type { EventObject } from 'xstate'
 import type { Address, Effect } from '#actor-model/contract'
 import type { TrafficContext } from '#machines/container/network/traffic'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system/actor-system'
-import { Emitter } from '#runtime/actor-system/observers'
+import { Emitter } from '#runtime/actor-system/observation/observers'
 
 /** A message that a fault has acted on. The runtime reports only those that reach an actor. */
 export interface Interception {

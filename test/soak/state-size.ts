@@ -1,7 +1,7 @@
 /** Measures the state of an actor system in parts, so that a small leak does not hide behind a large, varying part. */
 
 import { SortedMap } from '#actor-model/base/sorted-map'
-import type { ActorSystemState } from '#runtime/actor-system/state'
+import type { ActorSystemState } from '#runtime/actor-system/state/state'
 
 type CountsByPart = ReadonlyMap<string, number>
 

@@ -1,6 +1,6 @@
 /** Causal analysis: finds the chain of deliveries that led to a given delivery. */
 import type { Address } from '#actor-model/contract'
-import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 
 /**
  * Retains at least the last `capacity` trace records (all by default) and follows their causes.

@@ -5,8 +5,8 @@
 
 import type { Address } from '#actor-model/contract'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
+import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/observation/trace'
 import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
-import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/trace'
 import { CausalTrace, matchStateChange } from '#test/support/causal-trace'
 import {
   createCounterSystem,

@@ -14,7 +14,7 @@ import { attachKeyToLease, grantLease, lookupLease } from '#machines/control-pla
 import { getLatestKeyVersion, isLiveKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
 import type { KeyValue } from '#protocol/etcd'
 import type { HardState, RaftSnapshot } from '#protocol/raft'
-import { type Disk, EMPTY_DISK } from '#runtime/actor-system/disk'
+import { type Disk, EMPTY_DISK } from '#runtime/actor-system/state/disk'
 import { LOAD_BALANCER_ADDRESS } from '#runtime/cluster-state/topology/topology'
 import type { RecordChanges } from './record-store.ts'
 

@@ -30,10 +30,9 @@ import { allowTimersOfAsyncCallbacks } from '../engines/xstate/script-clock.ts'
 import { isXStateSnapshot, type XStateActorSnapshot } from '../engines/xstate/snapshot.ts'
 import { createRejectEvent, EMIT, isEventObject, RESOLVE } from '../engines/xstate/stub.ts'
 import { withVirtualGlobals } from '../engines/xstate/virtual-globals.ts'
-import { findPendingActor, listPendingActors, type PendingActor } from '../pending-stubs.ts'
-import type { ActorIncarnation } from '../state.ts'
+import { isSupervised } from '../processes/supervision.ts'
+import type { ActorIncarnation } from '../state/state.ts'
 import { formatStateValue } from '../statechart/state-value.ts'
-import { isSupervised } from '../supervision.ts'
 import type { ActorSighting } from './actor-reads.ts'
 import {
   type ActorFollower,
@@ -49,6 +48,7 @@ import { resolveStateNodes, withCheckedMatches } from './checked-matches.ts'
 import { adviseOnTransientState, refuseNewCounter, withCheck } from './current-check.ts'
 import { EntryCounter } from './entry-counter.ts'
 import { freezePayload } from './freeze.ts'
+import { findPendingActor, listPendingActors, type PendingActor } from './pending-stubs.ts'
 import {
   createSystemResolver,
   findListener,

@@ -2,7 +2,7 @@
 
 import type { Address } from '#actor-model/contract'
 import type { ActorSnapshot } from '../engines/logic.ts'
-import type { ActorIncarnation, ActorSystemState } from '../state.ts'
+import type { ActorIncarnation, ActorSystemState } from '../state/state.ts'
 
 /** An actor and its snapshot when it was seen. After a restart, the address has another incarnation. */
 export interface ActorSighting {

@@ -3,13 +3,13 @@
 import type { AnyMachineSnapshot, AnyStateMachine, Subscription } from 'xstate'
 import type { Address } from '#actor-model/contract'
 import type { ActorSystem } from '../actor-system.ts'
+import { runSubscriber } from '../drivers/rxjs-scheduler.ts'
 import type { CompiledSnapshot } from '../engines/compile/compile.ts'
 import type { ActorSnapshot } from '../engines/logic.ts'
 import { getStatechart } from '../engines/xstate/actor-kind.ts'
 import { DELAYED_SEND, isXStateSnapshot } from '../engines/xstate/snapshot.ts'
-import { watchActor } from '../lifecycle.ts'
-import { runSubscriber } from '../rxjs-scheduler.ts'
-import { isUnpublished } from '../tree-effects.ts'
+import { watchActor } from '../processes/lifecycle.ts'
+import { isUnpublished } from '../stepping/tree-effects.ts'
 import type { ActorSighting } from './actor-reads.ts'
 
 /** The latest snapshot of an actor, with the status and error that XState would give it. */

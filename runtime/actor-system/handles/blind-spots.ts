@@ -1,8 +1,8 @@
 /** Finds what a condition asks of actors, but cannot see in their snapshots. */
 import type { AnyStateNode } from 'xstate'
 import type { Address } from '#actor-model/contract'
-import { maskHost, readEntryCount, startCountingEntries, toEntryKey } from '../entry-counts.ts'
-import type { ActorSystemState } from '../state.ts'
+import { maskHost, readEntryCount, startCountingEntries, toEntryKey } from '../observation/entry-counts.ts'
+import type { ActorSystemState } from '../state/state.ts'
 import { formatStatePath } from '../statechart/coverage.ts'
 
 export class BlindSpots {

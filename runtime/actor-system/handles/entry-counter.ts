@@ -2,7 +2,7 @@
 import type { AnyStateNode } from 'xstate'
 import type { Address } from '#actor-model/contract'
 import type { ActorSystem } from '../actor-system.ts'
-import { type EntryCounts, readEntryCount, startCountingEntries, toEntryKey } from '../entry-counts.ts'
+import { type EntryCounts, readEntryCount, startCountingEntries, toEntryKey } from '../observation/entry-counts.ts'
 import { formatStatePath } from '../statechart/coverage.ts'
 import { refuseCountInSearch } from './current-check.ts'
 import { createSystemResolver, findListener, reportActorRead, reportOtherRead } from './reads.ts'

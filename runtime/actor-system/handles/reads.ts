@@ -2,7 +2,7 @@
 
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ActorSystem } from '../actor-system.ts'
-import type { ActorSystemState } from '../state.ts'
+import type { ActorSystemState } from '../state/state.ts'
 import type { ActorReads } from './actor-reads.ts'
 import type { BlindSpots } from './blind-spots.ts'
 

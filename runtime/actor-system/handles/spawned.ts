@@ -3,7 +3,7 @@
 import type { Address } from '#actor-model/contract'
 import { type ActorSystem, type ExternalOperation, TEST_ADDRESS } from '../actor-system.ts'
 import { isXStateSnapshot } from '../engines/xstate/snapshot.ts'
-import { findSupervision } from '../supervision.ts'
+import { findSupervision } from '../processes/supervision.ts'
 import { readEndedActor } from './actor-watch.ts'
 
 /** Whether the test itself, and not a subscriber, sends an event to one of its XState actors. */

@@ -1,7 +1,7 @@
 /**
  * Formats a trace record as one line of JSON. A large object with a string `view` field is abbreviated to that string.
  */
-import type { TraceRecord } from '../trace.ts'
+import type { TraceRecord } from '../observation/trace.ts'
 
 export const formatTraceRecord = (record: TraceRecord): string => JSON.stringify(record, abbreviateViews)
 

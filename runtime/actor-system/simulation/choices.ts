@@ -1,9 +1,9 @@
 /** The nondeterministic choices available in an actor system during state-space exploration. */
 import type { EventObject } from 'xstate'
 import { type ActorSystem, TEST_ADDRESS } from '../actor-system.ts'
-import { isLostToConnectionReset } from '../network.ts'
-import type { EventQueueItem } from '../queue-item.ts'
-import type { PendingNondeterministicChoice } from '../state.ts'
+import type { EventQueueItem } from '../queue/queue-item.ts'
+import { isLostToConnectionReset } from '../state/network.ts'
+import type { PendingNondeterministicChoice } from '../state/state.ts'
 
 /**
  * One possible next step: delivering a queued item or resolving a `choose` effect. A restart loses the messages in

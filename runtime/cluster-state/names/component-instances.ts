@@ -7,7 +7,7 @@ import type { HostInput } from '#protocol/host'
 import { isInState } from '#protocol/states'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { listSpawnedActors } from '#runtime/actor-system/handles/spawned'
-import { listSupervisors } from '#runtime/actor-system/supervision'
+import { listSupervisors } from '#runtime/actor-system/processes/supervision'
 import {
   type ComponentName,
   completeControllerName,

@@ -1,6 +1,6 @@
 /** Lets an entry point for Node.js redirect a test to a real cluster. Only it can tell which test a call belongs to. */
 
-import { Emitter } from '#runtime/actor-system/observers'
+import { Emitter } from '#runtime/actor-system/observation/observers'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 
 interface Redirect {

@@ -16,7 +16,7 @@ import { notifyStorageWriteListeners } from '#machines/control-plane/kube-apiser
 import { getPrefixRangeEnd } from '#protocol/etcd'
 import { type ApiObject, isTerminating, objectKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import { recordNote } from '#runtime/actor-system/apply-effects'
+import { recordNote } from '#runtime/actor-system/stepping/apply-effects'
 import type { ObjectMirror } from '#runtime/cluster-state/queries/object-mirror'
 import { RealClusterError, type ResourceReference } from '../real-connection/connection.ts'
 import type { ObjectEvent, RealSession } from '../real-connection/session.ts'

@@ -3,7 +3,7 @@
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { assertMayAct } from '#runtime/actor-system/engines/reentry'
 import { isEvaluatingCondition, pauseScriptReads } from '#runtime/actor-system/handles/reads'
-import { Emitter } from '#runtime/actor-system/observers'
+import { Emitter } from '#runtime/actor-system/observation/observers'
 
 /** The interval between observations while there are no API writes. Actors can change state without writing. */
 const OBSERVATION_INTERVAL_MS = 50

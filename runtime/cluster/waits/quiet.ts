@@ -1,5 +1,5 @@
 /** The wait for a period without activity. Each caller defines what counts as activity. */
-import { roundToMicroseconds } from '#runtime/actor-system/network'
+import { roundToMicroseconds } from '#runtime/actor-system/state/network'
 import type { AdvanceOptions, ClusterClock } from '../time/clock.ts'
 
 interface QuietOptions extends Required<Pick<AdvanceOptions, 'withinMs'>>, Pick<AdvanceOptions, 'every'> {

@@ -4,8 +4,8 @@ import type { Observable } from 'rxjs'
 import type { ResourceInfo } from '#api/schema/schema'
 import { EMPTY_MVCC_STORE, isNewerStore } from '#machines/control-plane/etcd/mvcc/store'
 import type { ApiObject, Event } from '#protocol/objects'
+import { createSystemObservable, runSubscriber } from '#runtime/actor-system/drivers/rxjs-scheduler'
 import { isEvaluatingCondition } from '#runtime/actor-system/handles/reads'
-import { createSystemObservable, runSubscriber } from '#runtime/actor-system/rxjs-scheduler'
 import {
   isEventAbout,
   type ObjectQuery,

@@ -32,7 +32,7 @@ import type {
 } from '#protocol/kubelet'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
 import type { ContainerExecRequest, ContainerExited, ContainerInput } from '#protocol/workload'
-import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/actor-system/trace'
+import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/actor-system/observation/trace'
 import { formatUtilization } from '#runtime/cluster-state/diagnosis/cluster-autoscaler'
 import { formatCrashCause } from '#runtime/cluster-state/queries/programs'
 import type { Interception } from '#runtime/faults/observers'

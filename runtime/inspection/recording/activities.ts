@@ -28,7 +28,7 @@ import type { ContainerKillerInput, ImagePullRequest, ProbeResultUpdate, ProbeWo
 import type { core } from '#protocol/objects'
 import { hasEntered } from '#protocol/states'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
-import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/observation/trace'
 import { explainAttempt, findSchedulingDecision } from '#runtime/cluster-state/queries/explain-scheduling'
 import type { TracedActivity } from '../trace/trace.ts'
 import { findSentEvent, getPodKey, ROUTINE_ERROR_CODES } from './actions.ts'

@@ -6,7 +6,7 @@ import type { CloudInstanceInput } from '#machines/cloud/provider/messages'
 import { CLOUD_API_ADDRESS, type CloudCall, type CloudInstanceChangedEvent, type CloudRequest } from '#protocol/cloud'
 import type { DeleteNodesArgs, IncreaseSizeArgs } from '#protocol/node-pool'
 import type { PersistentVolumeClaim, VolumeAttachment } from '#protocol/objects'
-import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { TracedAction, TracedCloudCall } from '../trace/trace.ts'
 
 type Action = Omit<TracedAction, 'step'>

@@ -4,7 +4,7 @@ import { getAddressHost } from '#actor-model/contract'
 import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'
 import { getStoreGeneration } from '#machines/control-plane/etcd/mvcc/store'
 import type { EtcdRequest } from '#protocol/etcd'
-import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { TimelineMarker } from '../trace/trace.ts'
 
 type Marker = Omit<TimelineMarker, 'step'>

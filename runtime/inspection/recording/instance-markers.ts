@@ -1,6 +1,6 @@
 /** Recognizes when the cloud stops, starts or reclaims an instance, which may be minutes after the fault. */
 import type { DeleteNodesArgs } from '#protocol/node-pool'
-import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { Outage } from '../trace/outages.ts'
 import type { TimelineMarker } from '../trace/trace.ts'
 

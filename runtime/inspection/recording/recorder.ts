@@ -16,13 +16,13 @@ import type { ApiObject, Event } from '#protocol/objects'
 import type { ActorSystem, EventQueueItem, ExternalOperation, NoteTarget } from '#runtime/actor-system/actor-system'
 import { isXStateSnapshot } from '#runtime/actor-system/engines/xstate/snapshot'
 import { isSendToSpawnedActor, isSpawnedActor } from '#runtime/actor-system/handles/spawned'
-import { Simulation } from '#runtime/actor-system/simulation/simulation'
 import {
   ACTOR_START_EVENT,
   type ActorStepSnapshots,
   type OperationListener,
   type TraceRecord,
-} from '#runtime/actor-system/trace'
+} from '#runtime/actor-system/observation/trace'
+import { Simulation } from '#runtime/actor-system/simulation/simulation'
 import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
 import { formatSimulationGapOccurrence } from '#runtime/cluster-state/queries/assumptions'
 import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membership'

@@ -3,7 +3,7 @@ import { findDueCronJobRun } from '#machines/control-plane/kube-controller-manag
 import type { CronJobSyncContext } from '#machines/control-plane/kube-controller-manager/controllers/cronjob/sync'
 import type { SyncRequested } from '#protocol/cache'
 import type { CronJob } from '#protocol/objects'
-import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { TracedActivity } from '../trace/trace.ts'
 
 type Skip = Required<Pick<TracedActivity, 'label' | 'detail' | 'scheduledAtMs'>>

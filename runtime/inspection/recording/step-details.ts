@@ -3,7 +3,7 @@
 import type { Effect } from '#actor-model/contract'
 import type { CpuSlowdownChanged } from '#machines/container/cpu/types'
 import type { PacketReply } from '#protocol/packet'
-import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/actor-system/trace'
+import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { TraceStepDetails } from '../trace/trace.ts'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
 

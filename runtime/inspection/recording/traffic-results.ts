@@ -4,7 +4,7 @@ import { parseBackendDescription } from '#machines/addons/ingress/routing'
 import { formatRequestTarget, getRequestedHost } from '#machines/container/network/request-names'
 import type { TrafficContext, TrafficInput } from '#machines/container/network/traffic'
 import type { NetworkRequest, RequestResult } from '#machines/container/network/types'
-import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { TracedTrafficResult } from '../trace/trace.ts'
 
 /** Returns undefined for any other step, and for a result that is no part of a measured rate. */

@@ -6,9 +6,9 @@ import { withEventDeliveryMetadata } from '#actor-model/with-delivery'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ActorSnapshot } from '#runtime/actor-system/engines/logic'
 import { isXStateSnapshot } from '#runtime/actor-system/engines/xstate/snapshot'
+import { ACTOR_START_EVENT } from '#runtime/actor-system/observation/trace'
 import type { TakenMicrostep } from '#runtime/actor-system/statechart/taken-microstep'
 import { setParent, toMicrostepTransitions } from '#runtime/actor-system/statechart/xstate-internals'
-import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
 import { abbreviateValue } from './abbreviate.ts'
 
 /** As the `inspect` option of XState's `createActor`. An actor's `id` and `sessionId` are its address. */

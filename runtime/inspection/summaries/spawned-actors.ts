@@ -9,9 +9,9 @@ import type { ActorSnapshot } from '#runtime/actor-system/engines/logic'
 import { findLogicKind } from '#runtime/actor-system/engines/xstate/actor-kind'
 import { isXStateSnapshot } from '#runtime/actor-system/engines/xstate/snapshot'
 import { isStandInActor, listSpawnedActors } from '#runtime/actor-system/handles/spawned'
-import { listActorSubtree } from '#runtime/actor-system/lifecycle'
+import { listActorSubtree } from '#runtime/actor-system/processes/lifecycle'
+import { countRestarts, findSupervision, isSupervised } from '#runtime/actor-system/processes/supervision'
 import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
-import { countRestarts, findSupervision, isSupervised } from '#runtime/actor-system/supervision'
 import { abbreviateValue } from '../recording/abbreviate.ts'
 
 /** The limit applies to each sort of fact, so that many children with one error do not hide a restart. */

@@ -6,7 +6,7 @@ import type { CallFault, CallFaultEvent } from '#machines/container/node-process
 import type { InClusterResponse } from '#protocol/in-cluster-request'
 import { OTHER_PROTOCOL_CALL, type Packet, type PacketReply } from '#protocol/packet'
 import type { SocketMessage } from '#protocol/program'
-import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { ClusterTrace, TracedLogLine, TracedRequest } from './trace.ts'
 

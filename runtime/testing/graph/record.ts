@@ -2,7 +2,7 @@
 import type { EventObject } from 'xstate'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { MachineLogic } from '#runtime/actor-system/engines/logic'
-import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/trace'
+import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/observation/trace'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import type { ModelEvent, Stimulus } from './step.ts'

@@ -3,7 +3,7 @@
  * compiled. The library is passed in so that this file runs unchanged in a browser.
  */
 
-import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { Cluster, ClusterOptions, createCluster } from '#runtime/public-api/index'
 
 export interface SimulatorLibrary {

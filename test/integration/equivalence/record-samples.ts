@@ -9,7 +9,7 @@ import { type EventDeliveryMetadata, getAddressHost } from '#actor-model/contrac
 import { buildGetRequest } from '#client/requests'
 import { machineCatalog } from '#machines/catalogue'
 import type { ApiRequest } from '#protocol/api'
-import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/trace'
+import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { BUILT_IN_SAMPLE_RUNS } from '#runtime/testing/graph/runs/index'

@@ -1,7 +1,7 @@
 import { type Cluster, createCluster, formatExplanation, scenario } from 'kube-orrery'
 import { describe, expect, test } from 'vitest'
+import { ACTOR_START_EVENT } from '#runtime/actor-system/observation/trace'
 import { replayRecording } from '#runtime/actor-system/replay/record'
-import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
 import { formatDiagnostics } from '#runtime/testing/engine/verdict'
 import { InvariantMonitor } from '#runtime/testing/invariants/invariants'
 import { runScenario } from '#runtime/testing/scenario/scenario'

@@ -6,7 +6,7 @@ import type { CloudErrorResponse, CloudRequest, CloudResponse } from '#protocol/
 import { DELETION_CANDIDATE_TAINT, TO_BE_DELETED_TAINT } from '#protocol/cluster-autoscaler'
 import type { DeleteNodesArgs, IncreaseSizeArgs } from '#protocol/node-pool'
 import type { Event } from '#protocol/objects'
-import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { type AutoscalerRun, getApp, getPoolName, type Outcome, type TimelineEntry } from './recording.ts'
 

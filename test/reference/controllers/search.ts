@@ -4,7 +4,7 @@
  * runs.
  */
 
-import type { Latency } from '#runtime/actor-system/network'
+import type { Latency } from '#runtime/actor-system/state/network'
 import { SEARCH_BUDGET } from '../search-budget.ts'
 import type { TraceDifference } from './compare.ts'
 import { estimateStartOffsetRange, getRangeMidpoint } from './phase.ts'

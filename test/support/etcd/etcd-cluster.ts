@@ -5,7 +5,7 @@ import type { EtcdMemberContext, EtcdMemberInput } from '#machines/control-plane
 import { etcdMachine } from '#machines/control-plane/etcd/member'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system/actor-system'
 import { createCompiledLogic, type MachineLogic } from '#runtime/actor-system/engines/logic'
-import { DEFAULT_LATENCIES } from '#runtime/actor-system/network'
+import { DEFAULT_LATENCIES } from '#runtime/actor-system/state/network'
 import { createEtcdMachineWithBug, type InjectableEtcdBug } from '#test/support/etcd/injectable-bugs'
 
 export interface EtcdClusterOptions {

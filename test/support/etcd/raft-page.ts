@@ -8,7 +8,7 @@ import { type Address, getAddressHost } from '#actor-model/contract'
 import { toNumericMemberId } from '#machines/control-plane/etcd/membership/identity'
 import type { RaftMessage } from '#protocol/raft'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/observation/trace'
 import { createEtcdCluster, getEtcdMemberContext } from '#test/support/etcd/etcd-cluster'
 
 export const RAFT_PAGE_PATH = 'docs/internals/raft.md'

@@ -13,8 +13,8 @@ import {
 } from '#actor-model/contract'
 import { ActorSystem, type ActorSystemOptions, type EventQueueItem } from '#runtime/actor-system/actor-system'
 import { createCompiledLogic, createInterpretedLogic } from '#runtime/actor-system/engines/logic'
-import { roundToMicroseconds } from '#runtime/actor-system/network'
-import { EVENT_QUEUE_ITEM_DEFAULTS } from '#runtime/actor-system/stepper'
+import { roundToMicroseconds } from '#runtime/actor-system/state/network'
+import { EVENT_QUEUE_ITEM_DEFAULTS } from '#runtime/actor-system/stepping/stepper'
 
 export interface ReceivedEvent {
   readonly type: string

@@ -1,9 +1,9 @@
 /** A driver that runs events in time order and uses a seed to break ties between connections. */
 
 import { deriveRandom } from '#actor-model/contract'
-import type { EventQueueItem } from '../../../runtime/actor-system/queue-item.ts'
+import type { EventQueueItem } from '#runtime/actor-system/queue/queue-item'
+import type { ActorSystemState } from '#runtime/actor-system/state/state'
 import type { SimulationDriver } from '../../../runtime/actor-system/replay/record.ts'
-import type { ActorSystemState } from '../../../runtime/actor-system/state.ts'
 
 /**
  * Creates a driver that orders simultaneous events by `seed`. Latencies still depend on the actor system's own seed.

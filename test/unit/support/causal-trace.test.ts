@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 import { CausalTrace, matchStateChange } from '#test/support/causal-trace'
 import { createLeaseSystem, createRequestSystem } from '#test/support/systems/sample-systems'
 

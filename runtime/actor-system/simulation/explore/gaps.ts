@@ -5,8 +5,8 @@ import { ACTOR_GAPS, type Assumption, type GapOccurrence } from '#actor-model/as
 import type { ActorSystem } from '../../actor-system.ts'
 import { READ_GLOBAL_TOPIC } from '../../engines/xstate/step.ts'
 import { USED_STUB_TOPIC } from '../../engines/xstate/stub.ts'
-import { findManualActor } from '../../pending-stubs.ts'
-import type { EventQueueItem } from '../../queue-item.ts'
+import { findManualActor } from '../../handles/pending-stubs.ts'
+import type { EventQueueItem } from '../../queue/queue-item.ts'
 import { isSentByTest, isStaleQueueItem } from '../choices.ts'
 import type { SimulationFault } from '../faults.ts'
 

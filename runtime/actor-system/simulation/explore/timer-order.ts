@@ -2,8 +2,8 @@
 
 import { formatElapsedTime } from '#actor-model/options/duration'
 import type { ActorSystem } from '../../actor-system.ts'
-import { roundToMicroseconds } from '../../network.ts'
-import type { EventQueueItem } from '../../queue-item.ts'
+import type { EventQueueItem } from '../../queue/queue-item.ts'
+import { roundToMicroseconds } from '../../state/network.ts'
 import { type ExplorationChoice, formatExplorationChoice } from '../choices.ts'
 
 /** The timer that a step fires, and the timers that were pending then. */

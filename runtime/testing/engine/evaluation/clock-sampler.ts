@@ -5,7 +5,7 @@
  */
 
 import { formatVirtualTime } from '#actor-model/options/duration'
-import type { IdleTime } from '#runtime/actor-system/idle'
+import type { IdleTime } from '#runtime/actor-system/time/idle'
 import type { ClusterClock } from '#runtime/cluster/time/clock'
 import type { Condition } from './condition.ts'
 

@@ -25,7 +25,7 @@ import {
   type ActorStepSnapshots,
   type TraceRecord,
   type TraceSink,
-} from '#runtime/actor-system/trace'
+} from '#runtime/actor-system/observation/trace'
 import { getRole } from '#runtime/cluster-state/names/component-name'
 import { isInjectedStatus } from '#runtime/faults/kinds/requests'
 import {

@@ -1,6 +1,6 @@
+import { findScriptClock } from '#runtime/actor-system/drivers/rxjs-scheduler'
 import { withRefusalListener } from '#runtime/actor-system/engines/reentry'
 import { type ClockScope, withScriptClock } from '#runtime/actor-system/engines/xstate/script-clock'
-import { findScriptClock } from '#runtime/actor-system/rxjs-scheduler'
 import type { Cluster } from '#runtime/cluster/cluster'
 
 /**

@@ -1,8 +1,8 @@
 /** Decides which clock the functions of a model have. See docs/decisions/0074-scripts-have-the-virtual-date.md. */
 
+import { findScriptClock } from '#runtime/actor-system/drivers/rxjs-scheduler'
 import { withRefusalListener } from '#runtime/actor-system/engines/reentry'
 import { runInClockScope } from '#runtime/actor-system/engines/xstate/script-clock'
-import { findScriptClock } from '#runtime/actor-system/rxjs-scheduler'
 import { createClockFinder } from '../../engine/script/script-scope.ts'
 import { type Task, wrapTask } from '../../engine/task.ts'
 import { PathClock } from '../options/path-clock.ts'

@@ -1,6 +1,6 @@
 /** Tests how a full cluster handles hosts that stop responding. */
 import { describe, expect, test } from 'vitest'
-import { DIAL_TIMEOUT_MS } from '#runtime/actor-system/connection-timeouts'
+import { DIAL_TIMEOUT_MS } from '#runtime/actor-system/messaging/connection-timeouts'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { createWebDeployment } from '../../../../docs/examples/scenarios/web.ts'

@@ -1,4 +1,4 @@
-import { roundToMicroseconds } from '#runtime/actor-system/network'
+import { roundToMicroseconds } from '#runtime/actor-system/state/network'
 import { createCluster } from '#runtime/cluster/create'
 import {
   executeScenario,

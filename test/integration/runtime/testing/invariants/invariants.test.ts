@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { RevisionLog } from '#base/collections/revision-log'
-import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { formatInvariantViolation, InvariantMonitor } from '#runtime/testing/invariants/invariants'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
-import type { TraceRecord } from '#runtime/actor-system/trace'
+import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 
 const RECORD: TraceRecord = {
   n: 3,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createMachine, raise } from 'xstate'
-import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
+import { ACTOR_START_EVENT } from '#runtime/actor-system/observation/trace'
 import { measureCoverage } from '#runtime/testing/graph/coverage'
 import { searchExhaustively } from '#runtime/testing/graph/search'
 import { stepMachine } from '#runtime/testing/graph/step'
