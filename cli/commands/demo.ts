@@ -2,7 +2,7 @@
 
 import { join, resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { TraceRecorder } from '#runtime/inspection/recording/recorder'
@@ -38,7 +38,7 @@ export const demoCommand = () =>
         progress.done()
         print(line)
       }
-      cluster.clock.addObserver(() => progress.show(`${formatVirtualTime(cluster.now)}  ${recorder.stepCount} steps`))
+      cluster.clock.addObserver(() => progress.show(`${formatSimulatedTime(cluster.now)}  ${recorder.stepCount} steps`))
       const timeline = verbose
         ? new ClusterTimeline(cluster, (entry) => printLine(formatTimelineEntry(entry)))
         : undefined
@@ -46,7 +46,7 @@ export const demoCommand = () =>
       runDemo(cluster, (milestone) => {
         recorder.mark('note', milestone)
         story.push({ step: recorder.stepCount - 1, text: milestone })
-        printLine(`${colorize('dim', formatVirtualTime(cluster.now).padStart(10))}  ${colorize('bold', milestone)}`)
+        printLine(`${colorize('dim', formatSimulatedTime(cluster.now).padStart(10))}  ${colorize('bold', milestone)}`)
       })
       timeline?.stop()
       print(`\n${formatResourceTables(cluster, ['nodes', 'deployments', 'pods'], 'shop')}`)

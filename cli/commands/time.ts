@@ -1,12 +1,12 @@
 /** `orrery control time`: shows or controls the clock of a running `orrery serve`. */
 import { Argument, Command } from '@commander-js/extra-typings'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatDuration } from '#base/time/duration'
 import { InvalidInputError } from '../common/errors.ts'
 import { parseDurationFlag } from '../input/options.ts'
 import { withSuggestions } from '../output/completion.ts'
 import { printErrorLine, printLine } from '../output/terminal.ts'
-import type { TimeControlRequest, VirtualTimeStatus } from '../serve/control-api.ts'
+import type { SimulatedTimeStatus, TimeControlRequest } from '../serve/control-api.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 
 export const timeCommand = () =>
@@ -24,20 +24,20 @@ export const timeCommand = () =>
     .action(async (action, value, { kubeconfig }) => {
       const path = resolveKubeconfigPath(kubeconfig)
       const request = toTimeRequest(action, value)
-      const post = (body: TimeControlRequest) => postToControlApi<VirtualTimeStatus>(path, '/orrery/time', body)
+      const post = (body: TimeControlRequest) => postToControlApi<SimulatedTimeStatus>(path, '/orrery/time', body)
       const wereAgesWrong = action !== undefined && hasWrongKubectlAges(await post({}))
       const status = await post(request)
-      printLine(`${status.now}  ${formatVirtualTime(status.virtualMs)} since power-on, speed ${status.speed}`)
+      printLine(`${status.now}  ${formatSimulatedTime(status.virtualMs)} since power-on, speed ${status.speed}`)
       if (!wereAgesWrong && hasWrongKubectlAges(status)) warnAboutWrongKubectlAges(getClockLeadMs(status))
     })
 
 /** kubectl prints an age as `<invalid>` if the timestamp is at least this far in its future. */
 const MAX_CLOCK_SKEW_MS = 2_000
 
-const getClockLeadMs = ({ now }: VirtualTimeStatus): number => Date.parse(now) - Date.now()
+const getClockLeadMs = ({ now }: SimulatedTimeStatus): number => Date.parse(now) - Date.now()
 
 /** kubectl shows wrong ages when the cluster's clock is ahead, because it computes some of them locally. */
-function hasWrongKubectlAges(status: VirtualTimeStatus): boolean {
+function hasWrongKubectlAges(status: SimulatedTimeStatus): boolean {
   const isFasterThanRealTime = status.speed === 'max' || Number.parseFloat(status.speed) > 1
   return isFasterThanRealTime || getClockLeadMs(status) >= MAX_CLOCK_SKEW_MS
 }

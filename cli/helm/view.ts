@@ -1,6 +1,6 @@
 /**
  * The read-only view of a cluster that Helm plans against. It has the API server's HTTP layer, but reads the last
- * committed objects as `cluster.get` does, so it takes no virtual time and needs no running control plane.
+ * committed objects as `cluster.get` does, so it takes no simulated time and needs no running control plane.
  */
 
 import { SortedMap } from '#actor-model/base/sorted-map'

@@ -5,7 +5,7 @@ import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 import { InvalidInputError } from '../common/errors.ts'
 import { parseDurationFlag } from './options.ts'
 
-/** Milliseconds of virtual time since power-on, or the number of a note of `cluster.note`, counted from 1. */
+/** Milliseconds of simulated time since power-on, or the number of a note of `cluster.note`, counted from 1. */
 type Moment = number | { readonly note: number }
 
 export function parseMomentFlag(text: string): Moment {

@@ -9,7 +9,7 @@ import type { TraceUpdate } from './protocol.ts'
 const COLLECT_INTERVAL_MS = 1_000
 
 export class LiveInspector {
-  /** Drives the cluster's virtual time. It is set after start-up, so that the trace includes the first apply. */
+  /** Drives the cluster's simulated time. It is set after start-up, so that the trace includes the first apply. */
   clock: LiveClock | undefined
   private readonly session: LiveSession
   private readonly log = new ChunkLog()

@@ -1,4 +1,4 @@
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { setLookAheadListener } from '#runtime/testing/engine/look-ahead/progress'
 import { printErrorLineSync } from './terminal.ts'
 
@@ -12,6 +12,6 @@ export function showLookAheadProgress(print = printErrorLineSync): void {
     if (elapsedMs === 0) lastMs = nowMs
     if (nowMs - lastMs < INTERVAL_MS) return
     lastMs = nowMs
-    print(`Looking ahead: ${formatVirtualTime(elapsedMs)} of ${formatVirtualTime(limitMs)} (lookAhead)`)
+    print(`Looking ahead: ${formatSimulatedTime(elapsedMs)} of ${formatSimulatedTime(limitMs)} (lookAhead)`)
   })
 }

@@ -3,7 +3,7 @@
 import 'reflect-metadata'
 import { KeyObject, webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
-import { readRealTimeMs } from '#runtime/actor-system/engines/xstate/virtual-date'
+import { readRealTimeMs } from '#runtime/actor-system/engines/xstate/simulated-date'
 
 export interface PemCertificateAndKey {
   readonly certificate: string

@@ -27,7 +27,7 @@ export class ExternalClientGateway {
   private readonly handlers = new Map<number, EventHandler>()
   /** Called whenever an external client sends or receives a message. */
   private readonly onActivity: () => void
-  /** The virtual send time of each call without a response and of each stream that is not yet established. */
+  /** The simulated send time of each call without a response and of each stream that is not yet established. */
   private readonly pendingSince = new Map<number, { sentAt: number; readonly request: EventObject }>()
 
   /** @param apiserver The address of the cluster's API endpoint. */
@@ -47,7 +47,7 @@ export class ExternalClientGateway {
     })
   }
 
-  /** Counts the pending requests that were sent at or after the virtual time `sinceMs`. */
+  /** Counts the pending requests that were sent at or after the simulated time `sinceMs`. */
   countPending(sinceMs: number): number {
     let count = 0
     for (const [number, pending] of this.pendingSince) {

@@ -1,8 +1,8 @@
 import type { SimulationPace } from '#runtime/actor-system/drivers/pacing'
-import { readRealTimeMs } from '#runtime/actor-system/engines/xstate/virtual-date'
+import { readRealTimeMs } from '#runtime/actor-system/engines/xstate/simulated-date'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 
-/** The approximate virtual time from power-on until the cluster is ready. */
+/** The approximate simulated time from power-on until the cluster is ready. */
 const BOOT_DURATIONS_MS = { apiOnly: 500, default: 7_000, systemPods: 17_000 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Forwards the scheduler's extender calls to real HTTP servers. Responses enter the actor system as recorded
- * operations. Virtual time is paused during each call, so real latency does not affect the simulation.
+ * operations. Simulated time is paused during each call, so real latency does not affect the simulation.
  */
 
 import type { SchedulerExtender } from '#machines/control-plane/kube-scheduler/extenders/extender'

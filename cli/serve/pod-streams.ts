@@ -61,7 +61,7 @@ export class PodStreamHandlers {
           })
           .catch(this.api.logError)
     })
-    const cancelTimeout = this.live.setVirtualTimeout(STREAM_ACCEPT_DELAY_MS, acceptUpgrade)
+    const cancelTimeout = this.live.setSimulatedTimeout(STREAM_ACCEPT_DELAY_MS, acceptUpgrade)
     upgrade.socket.once('close', () => this.gateway.closeChannel(number))
   }
 
@@ -82,7 +82,7 @@ export class PodStreamHandlers {
       if (pipe !== undefined && isRunning && sentCount === undefined)
         pipeToMainProcess(pipe, options, run, hasStdinOnce(response.object as Pod, options)).catch(this.api.logError)
       if (isRunning && upgrade.socket.writable)
-        this.live.setVirtualTimeout(LOG_POLL_INTERVAL_MS, () => void pollLog(lines.length))
+        this.live.setSimulatedTimeout(LOG_POLL_INTERVAL_MS, () => void pollLog(lines.length))
     }
     return pollLog()
   }

@@ -7,7 +7,7 @@ import type { EventQueueItem } from '#runtime/actor-system/queue/queue-item'
 import type { LiveClock } from './live-clock.ts'
 import { callWebhook } from './webhook-client.ts'
 
-/** In lockstep, a call that completes within this real time takes no virtual time, which keeps runs repeatable. */
+/** In lockstep, a call that completes within this real time takes no simulated time, which keeps runs repeatable. */
 const LOCKSTEP_GRACE_MS = 250
 const POLL_INTERVAL_MS = 2
 
@@ -17,7 +17,7 @@ export class WebhookGateway {
   private readonly allowedHosts: readonly string[]
   private readonly agent = new Agent({ keepAlive: true })
   /** The start times of the calls in flight. */
-  private readonly calls = new Set<{ readonly virtualMs: number; readonly realMs: number }>()
+  private readonly calls = new Set<{ readonly simulatedMs: number; readonly realMs: number }>()
   private isClosed = false
 
   /** @param allowedHosts Host names and IP addresses that may be called, in addition to loopback addresses. */
@@ -30,14 +30,14 @@ export class WebhookGateway {
   }
 
   /**
-   * The number of calls for which the clock must wait. During a call, virtual time runs no faster than real time, so that
+   * The number of calls for which the clock must wait. During a call, simulated time runs no faster than real time, so that
    * timeouts keep their meaning. It cannot simply stop, because a webhook may itself call the API server.
    */
   get blockingCount(): number {
     if (this.calls.size === 0 || this.live.speed === 'real') return 0
     const nowMs = performance.now() - (this.live.speed === 'lockstep' ? LOCKSTEP_GRACE_MS : 0)
     const dueMs = this.system.due ?? Number.POSITIVE_INFINITY
-    return [...this.calls].filter(({ virtualMs, realMs }) => dueMs - virtualMs > nowMs - realMs).length
+    return [...this.calls].filter(({ simulatedMs, realMs }) => dueMs - simulatedMs > nowMs - realMs).length
   }
 
   close(): void {
@@ -47,7 +47,7 @@ export class WebhookGateway {
 
   private async forwardCall({ event, number, from, to }: EventQueueItem): Promise<void> {
     if (event.type !== 'webhook.request' || this.isClosed) return
-    const call = { virtualMs: this.system.now, realMs: performance.now() }
+    const call = { simulatedMs: this.system.now, realMs: performance.now() }
     this.calls.add(call)
     const poll = setInterval(() => this.isClosed || this.live.scheduleTick(), POLL_INTERVAL_MS)
     const response = await callWebhook(event as WebhookHttpRequest, this.agent, this.allowedHosts)

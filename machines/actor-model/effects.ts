@@ -334,7 +334,7 @@ export const stop = (address: Address): StopActorEffect => ({ do: 'stop', addres
 /** Requests a `peer.lost` event when the actor at `address` terminates or becomes unreachable. */
 export const monitor = (address: Address): MonitorActorEffect => ({ do: 'monitor', address })
 /**
- * Delivers `event` to this actor after `afterMs` of virtual time, replacing any timer with the same key. Timers end
+ * Delivers `event` to this actor after `afterMs` of simulated time, replacing any timer with the same key. Timers end
  * with the actor.
  */
 export const setTimer = <E extends EventObject>(key: string, afterMs: number, event: E): SetTimerEffect => ({
@@ -379,8 +379,8 @@ export const setHostPower = (host: string, power: HostPowerEffect['power']): Hos
 })
 /**
  * Adds hosts without power. The system's `HostPlanner` reads `request`, which is plain data, and decides their names and
- * what they run. The actor receives `hosts.added` at the same virtual time, for each request in turn.
+ * what they run. The actor receives `hosts.added` at the same simulated time, for each request in turn.
  */
 export const addHosts = (request: unknown): AddHostsEffect => ({ do: 'addHosts', request })
-/** Blocks the actor for `ms` of virtual time. Messages that arrive meanwhile are queued in order. */
+/** Blocks the actor for `ms` of simulated time. Messages that arrive meanwhile are queued in order. */
 export const busy = (ms: number): ProcessingDelayEffect => ({ do: 'busy', ms })

@@ -7,7 +7,7 @@ import { applyEffect } from './stepping/apply-effects.ts'
 
 type Message = Pick<EventQueueItem, 'from' | 'to' | 'event' | 'number'>
 
-/** Queues an event for the scheduler at the virtual time `atMs`. Of items with the same time, the lowest `seq` is first. */
+/** Queues an event for the scheduler at the simulated time `atMs`. Of items with the same time, the lowest `seq` is first. */
 export function setFaultTimer({ internals }: ActorSystem, event: EventObject, atMs: number, seq: number): void {
   const item = createLocalQueueItem(internals, 'fault', '', { seq, key: '', afterMs: 0, event })
   internals.eventQueue.add({ ...item, due: atMs })

@@ -27,7 +27,7 @@ import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system/acto
 import { offerScriptClock } from '#runtime/actor-system/drivers/rxjs-scheduler'
 import { createCompiledLogic, createInterpretedLogic, type MachineLogic } from '#runtime/actor-system/engines/logic'
 import { StepCache } from '#runtime/actor-system/engines/step-cache'
-import { addVirtualGlobals, createMachineLogic } from '#runtime/actor-system/engines/xstate/logic'
+import { addSimulatedGlobals, createMachineLogic } from '#runtime/actor-system/engines/xstate/logic'
 import { Emitter } from '#runtime/actor-system/observation/observers'
 import type { TraceSink } from '#runtime/actor-system/observation/trace'
 import { replayRecording } from '#runtime/actor-system/replay/record'
@@ -423,8 +423,8 @@ export function buildMachineRegistry(options: ResolvedClusterOptions): ReadonlyM
   const handWritten = [...withUserCode, ...options.controllers.flatMap(({ machines }) => machines)]
   const toLogic = (machine: AnyStateMachine): MachineLogic => {
     const logic = getLogic(machine, options.engine)
-    if (machine.id === 'scheduler' && options.schedulerPlugins.length > 0) return addVirtualGlobals(logic)
-    return handWritten.includes(machine) && !BUILT_IN_MACHINES.has(machine) ? addVirtualGlobals(logic) : logic
+    if (machine.id === 'scheduler' && options.schedulerPlugins.length > 0) return addSimulatedGlobals(logic)
+    return handWritten.includes(machine) && !BUILT_IN_MACHINES.has(machine) ? addSimulatedGlobals(logic) : logic
   }
   return new Map(allMachines.map((machine) => [machine.id, toLogic(machine)]))
 }

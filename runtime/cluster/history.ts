@@ -1,6 +1,6 @@
 /** A cluster's recording, and the copies of the cluster that are made from it. */
 
-import { type Duration, formatVirtualTime } from '#actor-model/options/duration'
+import { type Duration, formatSimulatedTime } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { offerScriptClock } from '#runtime/actor-system/drivers/rxjs-scheduler'
@@ -107,7 +107,7 @@ export class RunHistory<Cluster extends HistoryOwner<Cluster>> {
     const { origin = system } = this
     if (atMs < origin.now || atMs > now)
       throw new UsageError(
-        `rewind: ${formatVirtualTime(atMs)} is out of range; this run covers ${formatVirtualTime(origin.now)} to ${formatVirtualTime(now)} after power-on`,
+        `rewind: ${formatSimulatedTime(atMs)} is out of range; this run covers ${formatSimulatedTime(origin.now)} to ${formatSimulatedTime(now)} after power-on`,
       )
     return this.branch(rewindToTime(origin, system, atMs))
   }

@@ -3,7 +3,7 @@
 export interface SequenceMessage {
   /** Identifies the message to the caller; the SVG has it as `data-step`. */
   readonly step: number
-  /** The virtual time of delivery. */
+  /** The simulated time of delivery. */
   readonly atMs: number
   readonly from: string
   /** If this equals `from`, the label is drawn as a note on that lane. */
@@ -58,7 +58,7 @@ export interface SequenceDiagram {
   readonly names?: readonly ShortName[]
   /** Says what the picture leaves out. */
   readonly caption?: string
-  /** The virtual time from which the printed times count. Default: they are those of the run. */
+  /** The simulated time from which the printed times count. Default: they are those of the run. */
   readonly originMs?: number
 }
 

@@ -153,7 +153,7 @@ interface FailedRequestFields extends CallFilterFields, CountFields {
 }
 
 interface DelayedRequestFields extends CallFilterFields, CountFields {
-  /** The delay, in virtual time. */
+  /** The delay, in simulated time. */
   delay: Duration
 }
 

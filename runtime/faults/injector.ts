@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import type { Address } from '#actor-model/contract'
 import { rejectExtraArguments } from '#actor-model/options/arguments'
-import { type DurationText, formatVirtualTime } from '#actor-model/options/duration'
+import { type DurationText, formatSimulatedTime } from '#actor-model/options/duration'
 import { refuseUnknownMembers } from '#actor-model/options/members'
 import { parseOptions } from '#actor-model/options/parse'
 import { closedObject, oneOf } from '#actor-model/options/schema'
@@ -58,7 +58,7 @@ export interface FaultNameListener {
 const isHostPressure = (fault: Fault): fault is Fault & { readonly host: string } =>
   'quantity' in fault && 'host' in fault
 
-/** Advances virtual time until `isDone` returns true, or by `withinMs`. In an observer, it does nothing. */
+/** Advances simulated time until `isDone` returns true, or by `withinMs`. In an observer, it does nothing. */
 type Advance = (isDone: () => boolean, withinMs: number) => void
 
 /** A healthy API server answers in milliseconds. The script must go on if another of its faults holds up the answer. */
@@ -445,7 +445,7 @@ export class FaultInjector {
     const startMs = getStartMs(fault, now) ?? now
     if (startMs < now)
       throw new PreconditionError(
-        `${fault.kind}: start is ${formatVirtualTime(startMs)} after power-on, but it is already ${formatVirtualTime(now)}; for a delay, write start: { after: '10s' }`,
+        `${fault.kind}: start is ${formatSimulatedTime(startMs)} after power-on, but it is already ${formatSimulatedTime(now)}; for a delay, write start: { after: '10s' }`,
       )
   }
 

@@ -86,7 +86,7 @@ export interface FaultTiming {
   readonly aim?: number | undefined
   /** Set by a search. In a test's `faults`, it takes precedence over a time in `start`, which tells what happened in a run. */
   readonly anchor?: FaultAnchor | undefined
-  /** A virtual time since power-on, a delay after the injection, or a trigger. Default: now. */
+  /** A simulated time since power-on, a delay after the injection, or a trigger. Default: now. */
   readonly start?: Duration | { readonly after: Duration } | RequestTrigger | TimerTrigger | undefined
   /** Default: until the fault is ended. Instantaneous kinds, such as `crash`, ignore it; `delete` and those with `pods` reject it. */
   readonly duration?: Duration | undefined

@@ -91,7 +91,7 @@ export interface ExperimentResult {
   }[]
   /** The result from the test engine. It has failures such as the crash of a controller, but no rule violations. */
   readonly result: RunResult
-  /** The virtual time at the end of the run. */
+  /** The simulated time at the end of the run. */
   readonly endMs: number
   /** The custom resources of the input, as `Kind/namespace/name`. */
   readonly customObjects: readonly string[]

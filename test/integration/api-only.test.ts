@@ -6,7 +6,7 @@ const POD = '{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers:
 const createService = (cluster: Cluster, name: string) =>
   cluster.apply(`{apiVersion: v1, kind: Service, metadata: {name: ${name}}, spec: {ports: [{port: 80}]}}`)
 
-it('admits a pod without a ServiceAccount in no virtual time, and never acts on it', () => {
+it('admits a pod without a ServiceAccount in no simulated time, and never acts on it', () => {
   const cluster = createCluster({ apiOnly: true })
   const startMs = cluster.now
   cluster.apply(POD)

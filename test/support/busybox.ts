@@ -27,7 +27,7 @@ const findProgram = (name: string): string | undefined =>
 
 export const BUSYBOX = findProgram('busybox')
 const REAL_TIMEOUT_MS = 20_000
-const VIRTUAL_TIMEOUT_MS = 60_000
+const SIMULATED_TIMEOUT_MS = 60_000
 
 interface ScriptEnvironment {
   readonly directory: string
@@ -97,10 +97,10 @@ export function runInSimulatedShell(
     state = next
     outputs.push(output)
   }
-  while (state.now < VIRTUAL_TIMEOUT_MS && outputs.every(({ finished }) => finished.length === 0)) {
+  while (state.now < SIMULATED_TIMEOUT_MS && outputs.every(({ finished }) => finished.length === 0)) {
     const waiting = state.processes.map(({ blocked }) => blocked).find((blocked) => blocked?.on === 'network')
     if (waiting === undefined || respond === undefined) {
-      apply(runShellUntil(state, getNextShellWakeTime(state) ?? VIRTUAL_TIMEOUT_MS))
+      apply(runShellUntil(state, getNextShellWakeTime(state) ?? SIMULATED_TIMEOUT_MS))
       continue
     }
     const { port, payload } = waiting.request

@@ -1,7 +1,7 @@
 /** A scenario with kwok fake nodes: deploys and scales a workload, crashes kwok, and deletes the workload. */
 import { type Cluster, type ClusterOptions, createCluster } from '#runtime/public-api/index'
 
-/** Runs the scenario. `onCreate` receives the cluster before virtual time advances. */
+/** Runs the scenario. `onCreate` receives the cluster before simulated time advances. */
 export function runKwokScenario(options: ClusterOptions, onCreate: (cluster: Cluster) => void): Cluster {
   const cluster = createCluster({ nodes: 0, fakeNodes: 3, ready: false, ...options })
   onCreate(cluster)

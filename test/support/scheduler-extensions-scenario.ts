@@ -25,7 +25,7 @@ const schedulerConfiguration = {
 }
 const CAPACITY = { cpu: '4', memory: '8Gi', pods: '110', 'example.com/gpu': '2' }
 
-/** Runs the scenario. `onCreate` receives the cluster before virtual time advances. */
+/** Runs the scenario. `onCreate` receives the cluster before simulated time advances. */
 export function runSchedulerExtensionsScenario(options: ClusterOptions, onCreate: (cluster: Cluster) => void): Cluster {
   const schedulerOptions = {
     schedulerConfiguration,

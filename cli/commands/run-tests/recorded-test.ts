@@ -1,7 +1,7 @@
 /** Runs the test of a recording again, so that a replay judges the present code instead of repeating an old verdict. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { findProgram, getCodeHash } from '#protocol/program-registry'
 import type { Recording } from '#runtime/actor-system/replay/record'
 import { createCluster } from '#runtime/cluster/create'
@@ -180,6 +180,6 @@ function describeDivergence(original: Recording, repeated: Recording): { atMs: n
   const atMs = Math.min(recorded?.at ?? before.end.at, actual?.at ?? after.end.at)
   const place =
     recorded === undefined && actual === undefined ? 'the end of the test' : `command or fault number ${position + 1}`
-  const message = `the two runs had diverged by ${formatVirtualTime(atMs)}, as seen at ${place}`
+  const message = `the two runs had diverged by ${formatSimulatedTime(atMs)}, as seen at ${place}`
   return { atMs, message }
 }

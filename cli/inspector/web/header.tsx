@@ -1,4 +1,4 @@
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { getVerdictLabel, VERDICT_LABELS } from '#runtime/inspection/pictures/verdict-labels'
 import type { FrameProps } from './frame.tsx'
 import { hasActors } from './model-state.ts'
@@ -41,7 +41,7 @@ export function Header(props: FrameProps) {
           title="Go to the failure"
           onClick={() => select({ ...NO_TARGET, suggested: undefined, step: String(failure.step) })}
         >
-          at {formatVirtualTime(trace.getTimeMs(failure.step))}
+          at {formatSimulatedTime(trace.getTimeMs(failure.step))}
         </button>
       )}
       <small>

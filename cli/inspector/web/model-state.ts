@@ -48,7 +48,7 @@ export function useModelRunner(
 
 export const goBack = (runner: ModelRunner, index: number): void => runner.run({ type: 'go-back', index }, 'Going back')
 
-/** Returns whether the model drives a cluster or a simulation, so that there is a map and virtual time to show. */
+/** Returns whether the model drives a cluster or a simulation, so that there is a map and simulated time to show. */
 export const hasActors = (trace: ClusterTrace): boolean => trace.actors.length > 0
 
 /** Returns the index of the model's step at the time cursor. */

@@ -1,5 +1,5 @@
 /**
- * Node's event loop in virtual time: https://nodejs.org/en/learn/asynchronous-work/event-loop-timers-and-nexttick.
+ * Node's event loop in simulated time: https://nodejs.org/en/learn/asynchronous-work/event-loop-timers-and-nexttick.
  * libuv still turns, because message ports and HTTP/2 need that, but in place of the immediates it calls `runTurn`,
  * which runs all phases. The lists of timers and immediates are Node's own.
  */
@@ -33,7 +33,7 @@ interface QueuedImmediate extends NodeJS.Immediate {
   readonly _idleNext: QueuedImmediate | null
 }
 
-/** After this many turns at one instant, virtual time passes, so that an endless `setImmediate` loop does not stop it. */
+/** After this many turns at one instant, simulated time passes, so that an endless `setImmediate` loop does not stop it. */
 const MAX_TURNS = 1000
 /** Each further batch of turns takes a millisecond more, up to this limit, which keeps an endless loop cheap. */
 const MAX_BATCH_MS = 100

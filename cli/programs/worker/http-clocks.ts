@@ -60,12 +60,12 @@ function patchPings(): void {
   const { prototype } = getBinding<{ Http2Session: { prototype: object } }>('http2').Http2Session
   // The default payload is the real time.
   wrap(prototype, 'ping', (ping, [payload, done]) =>
-    ping(payload ?? Buffer.alloc(PING_BYTES), withVirtualDuration(done)),
+    ping(payload ?? Buffer.alloc(PING_BYTES), withSimulatedDuration(done)),
   )
-  wrap(prototype, 'settings', (settings, [done]) => settings(withVirtualDuration(done)))
+  wrap(prototype, 'settings', (settings, [done]) => settings(withSimulatedDuration(done)))
 }
 
-function withVirtualDuration(done: unknown): Method {
+function withSimulatedDuration(done: unknown): Method {
   const startMs = getUptimeMs()
   return (isAnswered, _realMs, payload) => (done as Method)(isAnswered, getUptimeMs() - startMs, payload)
 }

@@ -58,7 +58,7 @@ export function exchange<Answer>(message: WorkerMessage): Answer {
   return receive()
 }
 
-/** Sends the effects so far, and blocks until the next input. Only this lets virtual time pass. */
+/** Sends the effects so far, and blocks until the next input. Only this lets simulated time pass. */
 export function waitForInput(): ProgramInput {
   current = exchange({ type: 'effects', effects })
   effects = []

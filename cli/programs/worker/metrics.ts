@@ -1,4 +1,4 @@
-/** What a program can measure about itself. Code takes no virtual time, so the values are those of a small, idle process. */
+/** What a program can measure about itself. Code takes no simulated time, so the values are those of a small, idle process. */
 import type { RecordableHistogram } from 'node:perf_hooks'
 import { getBinding, replace, replaceIfPresent, requireBuiltin, whenLoaded, wrap } from './internals.ts'
 import { assume, getUptimeMs } from './kernel.ts'

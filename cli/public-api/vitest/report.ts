@@ -76,7 +76,7 @@ export async function assertVerdict<F extends Diagnostic>(
   throw createReportError(message, error, { isInternal: failure.kind === 'internal' })
 }
 
-/** Among the systems without a cluster, only a simulation has a seed, a virtual time and faults. */
+/** Among the systems without a cluster, only a simulation has a seed, a simulated time and faults. */
 function formatUnrecordedFailure(name: string, failure: Diagnostic, { isSimulation }: UnrecordedRun): string[] {
   if (isSimulation) return formatFailure(name, failure)
   return [`FAIL  ${name}`, ...[failure.message, ...failure.details].map((line) => `  ${line}`)]

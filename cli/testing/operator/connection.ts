@@ -43,7 +43,7 @@ class OperatorGateway extends ExternalClientGateway {
 }
 
 /**
- * Removes the timeout of a watch. In virtual time it could expire within a real second, which clients treat as an
+ * Removes the timeout of a watch. In simulated time it could expire within a real second, which clients treat as an
  * error.
  */
 function withoutTimeout(request: ApiRequest): ApiRequest {
@@ -51,7 +51,7 @@ function withoutTimeout(request: ApiRequest): ApiRequest {
   return { ...request, options }
 }
 
-interface VirtualTimer {
+interface SimulatedTimer {
   readonly atMs: number
   readonly callback: () => void
 }
@@ -65,7 +65,7 @@ export class OperatorConnection {
   private readonly responses = new Map<number, RelayedResponse>()
   private readonly finishedIds: number[] = []
   /** The pending timers, earliest first. */
-  private timers: readonly VirtualTimer[] = []
+  private timers: readonly SimulatedTimer[] = []
   private handlerError: { readonly error: unknown } | undefined
 
   constructor(cluster: Cluster, relay: Relay, user: UserInfo, onDelivery: DeliveryListener) {
@@ -75,8 +75,8 @@ export class OperatorConnection {
     const endpoint = getControlPlaneEndpoint(cluster.options)
     this.gateway = new OperatorGateway(cluster.system, endpoint, () => undefined, OPERATOR_ADDRESS)
     this.gateway.onDelivery = onDelivery
-    const setVirtualTimeout = (delayMs: number, callback: () => void) => this.setTimer(delayMs, callback)
-    const clock = { speed: 'lockstep', notifyActivity: () => undefined, setVirtualTimeout } as const
+    const setSimulatedTimeout = (delayMs: number, callback: () => void) => this.setTimer(delayMs, callback)
+    const clock = { speed: 'lockstep', notifyActivity: () => undefined, setSimulatedTimeout } as const
     this.handlers = new ApiHttpHandlers(cluster, this.gateway, clock, (error) => (this.handlerError ??= { error }))
   }
 
@@ -93,7 +93,7 @@ export class OperatorConnection {
     }
   }
 
-  /** Advances virtual time to the next timer and fires it. No simulation event may be due before that timer. */
+  /** Advances simulated time to the next timer and fires it. No simulation event may be due before that timer. */
   fireNextTimer(): void {
     const [timer, ...others] = this.timers
     this.timers = others

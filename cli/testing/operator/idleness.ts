@@ -13,7 +13,7 @@ import type { RealClock } from './timestamps.ts'
 const CACHE_SYNC_WAIT_MS = 130
 /** How long to wait for the operator to retry a failed request. It gets more time before a test is failed. */
 const RETRY_WAIT_MS = FAILED_RETRIES.withinMs
-/** How many retries in a row to wait for. Requests may keep failing until virtual time advances and the fault ends. */
+/** How many retries in a row to wait for. Requests may keep failing until simulated time advances and the fault ends. */
 const MAX_AWAITED_RETRIES = 1 + FAILED_RETRIES.count
 
 /** A request counts as polling once it has been sent `repeats` times and nothing has changed for `unchangedMs`. */

@@ -1,4 +1,4 @@
-/** The lifecycle of an operator's process during one run. Its delays are in virtual time. */
+/** The lifecycle of an operator's process during one run. Its delays are in simulated time. */
 import { setup } from 'xstate'
 
 type LifecycleEvent =

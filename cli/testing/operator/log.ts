@@ -1,5 +1,5 @@
-/** The output of an operator during one run, by virtual time. */
-import { formatVirtualTime } from '#actor-model/options/duration'
+/** The output of an operator during one run, by simulated time. */
+import { formatSimulatedTime } from '#actor-model/options/duration'
 
 const TAIL_LINES = 15
 const LINES_SHOWN_BEFORE_FAULT = 10
@@ -15,7 +15,7 @@ interface LogLine {
   readonly text: string
 }
 
-const formatLine = ({ atMs, text }: LogLine): string => `${formatVirtualTime(atMs).padStart(8)}  ${text}`
+const formatLine = ({ atMs, text }: LogLine): string => `${formatSimulatedTime(atMs).padStart(8)}  ${text}`
 
 export class OperatorLog {
   private tail: LogLine[] = []

@@ -1,4 +1,4 @@
-/** Connects an operator's process to the cluster of one run. Virtual time moves on only while the operator is idle. */
+/** Connects an operator's process to the cluster of one run. Simulated time moves on only while the operator is idle. */
 import type { EventObject } from 'xstate'
 import { findResourceByName } from '#api/schema/schema'
 import type { HttpRequest } from '#machines/control-plane/kube-apiserver/http'
@@ -28,14 +28,14 @@ export interface OperatorLaunchOptions extends OperatorSettings {
   readonly states: StateReader
 }
 
-/** How far virtual time advances before the simulation waits for the operator. This covers one request's round trip. */
+/** How far simulated time advances before the simulation waits for the operator. This covers one request's round trip. */
 const REACTION_DELAY_MS = 20
 /** The longest reaction delay. The delay grows while a fault keeps the operator busy, so that the fault ends sooner. */
 const MAX_REACTION_DELAY_MS = 2_000
 /** How often to check whether the process still uses the CPU, and how long to wait for it at most, in real time. */
 const [PROBE_INTERVAL_MS, MAX_CPU_WAIT_MS] = [10, 3_000]
 
-/** Virtual time stands still while the operator backs off, so the period for failed retries ends by its own clock. */
+/** Simulated time stands still while the operator backs off, so the period for failed retries ends by its own clock. */
 const endsInRealTime = ({ fault, owner }: Pick<ScheduledFault, 'fault' | 'owner'>): boolean =>
   fault.kind === 'fail-request' && owner === 'generated'
 
@@ -44,7 +44,7 @@ export class OperatorSession implements RealTimePeer {
   readonly settler: Settler
   readonly idleness: IdleDetector
   readonly wakeUpRestarts: ForcedRestarts
-  /** The virtual time of the operator's last work. */
+  /** The simulated time of the operator's last work. */
   lastActivityAtMs = 0
   private readonly run: TestRun
   private readonly cluster: Cluster
@@ -57,7 +57,7 @@ export class OperatorSession implements RealTimePeer {
   /** The resources whose status the operator has written. */
   private readonly writtenStatuses = new Set<string>()
   /**
-   * The virtual time at which the simulation pauses to let the operator react. Undefined while the operator is idle.
+   * The simulated time at which the simulation pauses to let the operator react. Undefined while the operator is idle.
    */
   private reactsAtMs: number | undefined
   private readonly denials = new Set<string>()
@@ -111,7 +111,7 @@ export class OperatorSession implements RealTimePeer {
     cluster.clock.peer = this
   }
 
-  /** Starts the process, and advances virtual time until it is idle. */
+  /** Starts the process, and advances simulated time until it is idle. */
   start(): void {
     this.process.lifecycle.send({ type: 'start' })
     this.cluster.clock.advance(() => this.process.isIn({ alive: 'running' }), { every: 'step' })

@@ -34,7 +34,7 @@ export class Settler {
     this.pacing = pacing
   }
 
-  /** Advances virtual time until the workloads have started, and the operator has had nothing to do for a while. */
+  /** Advances simulated time until the workloads have started, and the operator has had nothing to do for a while. */
   settle(): void {
     const { sleepMs, restarts } = this.pacing
     let deadlineMs: number | undefined
@@ -46,7 +46,7 @@ export class Settler {
     } while (this.wakeUp(sleepMs, restarts === 'always'))
   }
 
-  /** @param deadlineMs The virtual time after which unready workloads are no longer waited for. */
+  /** @param deadlineMs The simulated time after which unready workloads are no longer waited for. */
   private awaitQuietCluster(deadlineMs: number): void {
     const { cluster } = this.run
     const isStarting = (): boolean => listWorkloads(cluster).some(({ problem }) => problem !== undefined)

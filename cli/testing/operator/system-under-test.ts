@@ -239,7 +239,7 @@ class OperatorRunner implements ExternalOperator {
 }
 
 /**
- * Explains after a timeout how much real time the operator had, because the timeout itself is in virtual time. A restart
+ * Explains after a timeout how much real time the operator had, because the timeout itself is in simulated time. A restart
  * does not rule out a late requeue: kopf stores the time of its next try in the object.
  */
 const formatRequeueHint = ({ kind }: Diagnostic, { retryMs }: Pacing): string[] =>

@@ -1,5 +1,5 @@
 /**
- * Virtual time runs far ahead of an operator's clock. So that `time.Since(creationTimestamp)` works, each timestamp that
+ * Simulated time runs far ahead of an operator's clock. So that `time.Since(creationTimestamp)` works, each timestamp that
  * the cluster has set is shown to the operator as the real time at which the simulation passed that moment.
  */
 import type { EventObject } from 'xstate'

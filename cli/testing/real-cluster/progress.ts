@@ -1,6 +1,6 @@
 /** Shows that a run is still waiting, although it blocks the thread. */
 import { isatty } from 'node:tty'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { isReady } from '#runtime/cluster-state/queries/views'
 import { printErrorLineSync } from '../../output/terminal.ts'
@@ -17,7 +17,7 @@ export function showProgress({ clock, reader }: Cluster, describePosition: () =>
     const elapsedMs = clock.now - (clock.now % 1_000)
     dueMs = elapsedMs + intervalMs
     const pods = reader.list('pods')
-    const time = formatVirtualTime(elapsedMs).replace('.000', '')
+    const time = formatSimulatedTime(elapsedMs).replace('.000', '')
     printErrorLineSync(
       `  ${time}  ${describePosition()}; ${pods.filter(isReady).length} of ${pods.length} pods are ready`,
     )

@@ -3,7 +3,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { Command, CommandUnknownOpts, OptionValues } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatSimulatorAssumptions, mergeSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
 import { REDACTED } from '#runtime/inspection/redaction/redact'
 import { type Diagnostic, formatMessage, type Verdict } from '#runtime/testing/engine/verdict'
@@ -93,7 +93,7 @@ function listProblems({ name, verdict, formatReplay }: ReportedTest) {
     return verdict.inconclusive.slice(0, 1).map(({ message }) => ({ message, lines: getCommands() }))
   return verdict.failures.map((failure) => {
     const [_heading, ...details] = formatFailure(name, failure)
-    const time = formatReplay ? [`  Seed ${failure.seed}, at ${formatVirtualTime(failure.atMs)}`] : []
+    const time = formatReplay ? [`  Seed ${failure.seed}, at ${formatSimulatedTime(failure.atMs)}`] : []
     // The commands come before the details, which Markdown may cut short.
     return { message: failure.message, lines: [...time, ...getCommands(failure), ...details] }
   })

@@ -17,10 +17,10 @@ export interface TestLine {
 /** One call that a scenario made. */
 export interface ScriptStep extends TestLine {
   readonly kind: 'command' | 'actor' | 'fault' | 'wait' | 'condition'
-  /** The virtual times of the call and of its return. */
+  /** The simulated times of the call and of its return. */
   readonly startMs: number
   readonly endMs: number
-  /** The virtual time of each operation with which the line has started or ended a fault. */
+  /** The simulated time of each operation with which the line has started or ended a fault. */
   readonly faultTimesMs?: readonly number[] | undefined
   /** Set on the condition, wait, command or assertion that has failed the run. */
   readonly hasFailed?: true

@@ -1,6 +1,6 @@
 /** Implements `--until` and `--for`, the conditions that `orrery run` waits for after applying manifests. */
 
-import { type Duration, formatSeconds, formatVirtualTime, toMilliseconds } from '#actor-model/options/duration'
+import { type Duration, formatSeconds, formatSimulatedTime, toMilliseconds } from '#actor-model/options/duration'
 import { listUnrenderedApplications } from '#manifests/applications'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { HookFailedError } from '#runtime/cluster/install/hooks'
@@ -158,7 +158,7 @@ function runUntilReadinessVerdict(run: TestRun, flags: ReadinessWaitFlags): Clus
   const { problems, ...state } = evaluateCurrentReadiness(cluster, flags)
   const required = until === 'quiet' ? problems : []
   if (diagnosis !== undefined)
-    return { ...state, problems: [`${until}: not within ${formatVirtualTime(within)}`, ...diagnosis, ...required] }
+    return { ...state, problems: [`${until}: not within ${formatSimulatedTime(within)}`, ...diagnosis, ...required] }
   return { ...state, problems: required }
 }
 
@@ -183,7 +183,7 @@ function findDelayedFailure(run: TestRun, flags: ReadinessWaitFlags): ClusterRea
     workloads: [{ object: workload.id, ready: false, reason: description }, ...others],
     problems: [
       `${kind} ${metadata.namespace}/${metadata.name}: ${description}`,
-      `This came after the wait, ${formatVirtualTime(cluster.now - waitEndMs)} into the look-ahead, in which the simulator keeps running to catch late failures (--look-ahead).`,
+      `This came after the wait, ${formatSimulatedTime(cluster.now - waitEndMs)} into the look-ahead, in which the simulator keeps running to catch late failures (--look-ahead).`,
     ],
     unchecked,
   }

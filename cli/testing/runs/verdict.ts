@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { Document, visit } from 'yaml'
 import { groupBy } from '#actor-model/base/collections'
-import { formatRoundedDuration, formatVirtualTime } from '#actor-model/options/duration'
+import { formatRoundedDuration, formatSimulatedTime } from '#actor-model/options/duration'
 import { isBuiltInExperiment } from '#runtime/cluster/config/check-settings'
 import { addLabel } from '#runtime/cluster-state/queries/read-log'
 import { describeFault, type Fault } from '#runtime/faults/kinds'
@@ -95,7 +95,7 @@ export function formatFailure(
   const origin = realCluster ? `context ${realCluster.context}` : `seed ${seed}`
   const heading = formatHowFailureWasFound(failure)
   return [
-    `${colorize('red', 'FAIL')}  ${name} (${origin}, at ${formatVirtualTime(atMs)})`,
+    `${colorize('red', 'FAIL')}  ${name} (${origin}, at ${formatSimulatedTime(atMs)})`,
     ...toRecordedFailure(name, failure).messages.map(indent),
     ...(explanation === undefined ? [] : formatCauses(explanation).split('\n').map(indent)),
     ...addLabel('Earlier', failure.earlierOutages ?? []).map(indent),
@@ -151,12 +151,12 @@ function formatHowFailureWasFound({
 
 /** Without a heading, as in the failure of a model, a bare fault would seem to belong to the section above it. */
 function formatLabelledFault(fault: Fault): string {
-  const time = typeof fault.start === 'number' ? ` (at ${formatVirtualTime(fault.start)})` : ''
+  const time = typeof fault.start === 'number' ? ` (at ${formatSimulatedTime(fault.start)})` : ''
   return `  Fault: ${describeFault(fault)}${time}`
 }
 
 const formatListedFault = (fault: Fault): string =>
-  `  ${(typeof fault.start === 'number' ? formatVirtualTime(fault.start) : '').padStart(10)}  ${describeFault(fault)}`
+  `  ${(typeof fault.start === 'number' ? formatSimulatedTime(fault.start) : '').padStart(10)}  ${describeFault(fault)}`
 
 /** The warnings, and the reasons why something was not checked. */
 export function formatWarningsAndUnchecked({

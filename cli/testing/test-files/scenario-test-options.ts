@@ -71,7 +71,7 @@ export function createScenarioTest(
         optionsObjectSchema,
       ])
     const timeoutMs = parseOptions(realTimeoutSchema, options.realTimeout, 'scenarioTest: realTimeout')
-    // A timeout is chosen for virtual time. A scenario is synchronous, so the limits of its waits are enough.
+    // A timeout is chosen for simulated time. A scenario is synchronous, so the limits of its waits are enough.
     declare(scenario, options, process.env['ORRERY_CONTEXT'] ? MAX_TIMEOUT_MS : timeoutMs)
   }
 }

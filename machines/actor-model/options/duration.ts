@@ -1,4 +1,4 @@
-/** Parses the durations that the public API accepts, and formats virtual time for messages. */
+/** Parses the durations that the public API accepts, and formats simulated time for messages. */
 import { UsageError } from './usage-error.ts'
 
 type Amount<Unit extends string> = `${number}${Unit}`
@@ -73,10 +73,10 @@ export function formatSeconds(ms: number, digits?: number): string {
 }
 
 /**
- * Formats a point in virtual time as `2.300s` or `1m05.000s`, or as a long duration. The terminal, the pictures and the
+ * Formats a point in simulated time as `2.300s` or `1m05.000s`, or as a long duration. The terminal, the pictures and the
  * inspector all use this format, so that a time that is read in one of them can be found in the others.
  */
-export function formatVirtualTime(ms: number): string {
+export function formatSimulatedTime(ms: number): string {
   const wholeMs = Math.round(ms)
   if (isLongDuration(wholeMs)) return formatElapsedTime(wholeMs)
   const minutes = Math.floor(wholeMs / 60_000)

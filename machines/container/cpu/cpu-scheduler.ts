@@ -60,7 +60,7 @@ const { update, effect, updateWithEffects, when, delay } = createActionHelpers<C
 
 function runUntilNow(context: Context, _: unknown, delivery: EventDeliveryMetadata): ActionResult<Context> {
   const updatedAt = getMonotonicTime(delivery)
-  // Virtual time has a resolution of a microsecond, and the difference of two large times has a rounding error.
+  // Simulated time has a resolution of a microsecond, and the difference of two large times has a rounding error.
   const elapsedMs = Math.round((updatedAt - context.updatedAt) * 1_000) / 1_000
   const [{ queues, periods }, finished] = runQueues(context, elapsedMs)
   const results = finished.map(({ owner, id }) => send<CpuDone>(owner, { type: 'cpu.done', id }))

@@ -17,7 +17,7 @@ const toSortable = (integer: number): string => integer.toString(36).padStart(9,
 
 const toTimeKey = (atMs: number): string => toSortable(Math.max(0, Math.round(atMs * 1_000)))
 
-/** Adds a request that has finished at the virtual time `atMs`, and drops the results that have expired. */
+/** Adds a request that has finished at the simulated time `atMs`, and drops the results that have expired. */
 export function addRecentResult(results: RecentResults, atMs: number, result: RecentResult): RecentResults {
   const [, succeeded, failed] = result
   let kept = results
@@ -29,7 +29,7 @@ export function addRecentResult(results: RecentResults, atMs: number, result: Re
   return kept.set(toTimeKey(atMs) + toSortable(succeeded + failed), result)
 }
 
-/** Lists the first `limit` requests that have finished since the virtual time `sinceMs`. */
+/** Lists the first `limit` requests that have finished since the simulated time `sinceMs`. */
 export function listResultsSince(results: RecentResults, sinceMs: number, limit = Infinity): RecentResult[] {
   const found: RecentResult[] = []
   results.range(toTimeKey(sinceMs), undefined, (result) => found.push(result) < limit)

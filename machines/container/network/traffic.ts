@@ -80,7 +80,7 @@ export interface TrafficInput {
   readonly intervalMs: number
   /** The number of requests to send; 0 means unlimited. */
   readonly limit: number
-  /** The virtual time at which the traffic starts. */
+  /** The simulated time at which the traffic starts. */
   readonly startMs: number
   /** Seeds the choice of endpoints. */
   readonly firstId: number
@@ -111,7 +111,7 @@ export interface TrafficContext {
   readonly sent: number
   /** The number of requests that were due while there was no sender. */
   readonly unsent: number
-  /** The virtual time at which the sender ended, until the traffic has moved to another. */
+  /** The simulated time at which the sender ended, until the traffic has moved to another. */
   readonly senderLostAtMs: number | undefined
   readonly succeeded: number
   readonly failed: number
@@ -126,7 +126,7 @@ export interface TrafficContext {
   /** The number of sources that have failed in a row. */
   readonly failovers: number
   readonly isLookingAhead: boolean
-  /** The virtual time at which skipped requests were last counted. */
+  /** The simulated time at which skipped requests were last counted. */
   readonly skippedUntilMs?: number
   /** Whether a request has changed its server, as it does a program or a profile with `requestCpuMs`. */
   readonly isStateful?: true
@@ -162,7 +162,7 @@ function replaceSources({ input, sourceIndex }: TrafficContext, { sources }: Sou
 }
 
 /** Returns the time on the scale of `cluster.now`, to the microsecond. */
-const getVirtualTimeMs = ({ input, startedAt }: TrafficContext, clock: HostClock): number =>
+const getSimulatedTimeMs = ({ input, startedAt }: TrafficContext, clock: HostClock): number =>
   Math.round((input.startMs + getMonotonicTime(clock) - startedAt) * 1_000) / 1_000
 
 function getGapMs({ input: { operations, intervalMs }, sent }: TrafficContext): number {
@@ -184,7 +184,7 @@ function sendRequest(
     event = { ...event, request: { ...event.request, payload: operation.payload } }
     history = history?.set(toHistoryKey(event.id), {
       event: operation.event,
-      startMs: getVirtualTimeMs(context, delivery),
+      startMs: getSimulatedTimeMs(context, delivery),
     })
   }
   const client = idleClients.at(-1)
@@ -273,7 +273,7 @@ function recordResult(
   clock: HostClock,
 ): Partial<TrafficContext> {
   if (context.history === undefined) return {}
-  const endMs = getVirtualTimeMs(context, clock)
+  const endMs = getSimulatedTimeMs(context, clock)
   return { history: context.history.update(toHistoryKey(id), (entry) => entry && completeEntry(entry, result, endMs)) }
 }
 
@@ -303,7 +303,7 @@ function countResult(context: TrafficContext, event: RequestFinished, clock: Hos
   const { input, history } = context
   const { id, source, result, isStateful } = event
   const sentAtMs = history?.get(toHistoryKey(id))?.startMs ?? input.startMs + (id - input.firstId) * input.intervalMs
-  const measured = measureResult(context, event, sentAtMs, getVirtualTimeMs(context, clock))
+  const measured = measureResult(context, event, sentAtMs, getSimulatedTimeMs(context, clock))
   const failover = isNodeSilent(source, result) ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
   const hasChangedServer = result.failure === undefined && isStateful
   return [{ ...measured, ...failover, ...(hasChangedServer && { isStateful }) }, reportGap(context, result)]
@@ -408,7 +408,7 @@ export const trafficMachine = setup({
     'stop finding a sender': effect(({ input }, _, { self }) =>
       input.workload === undefined ? [] : stop(senderFinderActor.under(self, 'finder')),
     ),
-    'record loss of sender': update((context, _, clock) => ({ senderLostAtMs: getVirtualTimeMs(context, clock) })),
+    'record loss of sender': update((context, _, clock) => ({ senderLostAtMs: getSimulatedTimeMs(context, clock) })),
     'count unsent requests': update((context, _, clock) => ({
       unsent: context.unsent + countMissedRequests(context, clock),
     })),
@@ -416,7 +416,7 @@ export const trafficMachine = setup({
     'count skipped requests as successes': update((context, _, clock) => {
       const skipped = context.isLookingAhead ? countMissedRequests(context, clock) : 0
       if (skipped === 0) return {}
-      const skippedUntilMs = getVirtualTimeMs(context, clock)
+      const skippedUntilMs = getSimulatedTimeMs(context, clock)
       return { sent: context.sent + skipped, succeeded: context.succeeded + skipped, skippedUntilMs }
     }),
     'move to sender': updateWithEffects('sender.found', moveToSender),

@@ -122,7 +122,7 @@ function setListeners({ context, effects }: ProcessStep, listeners: NodeProcessC
   effects.push(send(node, { type: 'socket.bound', ip, ports: [], anyPort: false, claim }))
 }
 
-/** Virtual time has a resolution of a microsecond. Rounding up keeps a timer from firing before its time. */
+/** Simulated time has a resolution of a microsecond. Rounding up keeps a timer from firing before its time. */
 const roundUpToMicroseconds = (ms: number): number => Math.ceil(ms * 1_000) / 1_000
 
 function applyEffect(step: ProcessStep, effect: ProgramEffect): unknown {

@@ -1,4 +1,4 @@
-/** Runs the processes of a container within a budget of steps per virtual second, like a CFS quota. */
+/** Runs the processes of a container within a budget of steps per simulated second, like a CFS quota. */
 import { hasFollowedFileChanged, printFollowedFiles } from './commands/head-tail.ts'
 import { BrokenPipeError, FatalShellError, ShellSyntaxError, SIGPIPE_EXIT_CODE, WriteFailedError } from './errors.ts'
 import { stepShellProcess } from './interpreter.ts'

@@ -3,7 +3,7 @@
  * supplies. Leaders are checked against their lease timings.
  */
 
-import { formatVirtualTime } from '#actor-model/contract'
+import { formatSimulatedTime } from '#actor-model/contract'
 import {
   type ApiRequest,
   type ApiResponse,
@@ -84,7 +84,7 @@ function formatChange(change: WatchChange | CommittedObjectChange | undefined): 
   return `${change.type} ${change.key} at ${revision}`
 }
 
-/** The virtual times, in ms, that determine how long a process may act as leader. */
+/** The simulated times, in ms, that determine how long a process may act as leader. */
 export interface LeadershipTimes {
   /** When the last lease renewal succeeded. */
   readonly renewedAt: number
@@ -104,8 +104,8 @@ export function findWriteAfterLeaseDeadline(
   const deadline = Math.max(renewedAt + RETRY_PERIOD_MS, thawedAt) + RENEW_DEADLINE_MS
   const mutation = step.at > deadline ? describeFirstWrite(step) : undefined
   if (mutation === undefined) return undefined
-  const pauseNote = thawedAt > renewedAt ? `was frozen until ${formatVirtualTime(thawedAt)} and` : ''
-  return `tried to ${mutation} at ${formatVirtualTime(step.at)}, but ${pauseNote} renewed its lease at ${formatVirtualTime(renewedAt)} for the last time`
+  const pauseNote = thawedAt > renewedAt ? `was frozen until ${formatSimulatedTime(thawedAt)} and` : ''
+  return `tried to ${mutation} at ${formatSimulatedTime(step.at)}, but ${pauseNote} renewed its lease at ${formatSimulatedTime(renewedAt)} for the last time`
 }
 
 /** Describes the step's first mutating API request, if any. */

@@ -8,7 +8,7 @@ import type { Address, Effect } from '#actor-model/contract'
 /** One transition of one actor, as passed to an invariant. */
 export interface ActorTransitionToCheck<Context = unknown> {
   readonly self: Address
-  /** Virtual time, in ms. */
+  /** Simulated time, in ms. */
   readonly at: number
   readonly from: Address
   readonly event: { readonly type: string }

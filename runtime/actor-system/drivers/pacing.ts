@@ -1,10 +1,10 @@
 /**
- * The policy for pacing virtual time while real clients are connected. `cli/` owns the clocks and sockets and polls
+ * The policy for pacing simulated time while real clients are connected. `cli/` owns the clocks and sockets and polls
  * this policy.
  */
 
 /**
- * How virtual time advances relative to real time.
+ * How simulated time advances relative to real time.
  *
  * - `real`: at wall-clock speed.
  * - `{ times }`: at a multiple of wall-clock speed.
@@ -16,13 +16,13 @@ export type SimulationPace = 'real' | 'max' | 'paused' | 'lockstep' | { readonly
 
 /** The state of the simulation and its external clients, on which pacing depends. */
 export interface SimulationPacingState {
-  /** The current virtual time in ms. */
+  /** The current simulated time in ms. */
   readonly nowMs: number
-  /** The virtual time of the next event in ms, or undefined if nothing is scheduled. */
+  /** The simulated time of the next event in ms, or undefined if nothing is scheduled. */
   readonly dueMs: number | undefined
   /** The real time since the previous poll, in ms. */
   readonly elapsedMs: number
-  /** The number of pending external requests for which virtual time may advance. */
+  /** The number of pending external requests for which simulated time may advance. */
   readonly inboundCalls: number
   /**
    * The real time since the last external traffic in either direction, in ms. It is 0 until a client's first message.
@@ -34,10 +34,10 @@ export interface SimulationPacingState {
 export const LOCKSTEP_CLIENT_IDLE_MS = 20
 
 /**
- * Returns the virtual time in ms up to which the simulation may run now. If it is `Infinity`, the caller must run in
+ * Returns the simulated time in ms up to which the simulation may run now. If it is `Infinity`, the caller must run in
  * slices so that it keeps serving I/O.
  */
-export function computeVirtualTimeLimit(
+export function computeSimulatedTimeLimit(
   pace: SimulationPace,
   state: SimulationPacingState,
   idleThresholdMs = LOCKSTEP_CLIENT_IDLE_MS,

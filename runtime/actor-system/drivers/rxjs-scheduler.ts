@@ -1,4 +1,4 @@
-/** Runs the time-based operators of RxJS in virtual time, and gives subscribers the clock of their system. */
+/** Runs the time-based operators of RxJS in simulated time, and gives subscribers the clock of their system. */
 import type { Observable, SchedulerAction, SchedulerLike, Subscriber, TeardownLogic } from 'rxjs'
 // The package root would add 200 modules to every start-up.
 import { Subscription } from 'rxjs/internal/Subscription'

@@ -33,7 +33,7 @@ export interface StepEnvironment {
       readonly timers: readonly { readonly key: string }[]
     }
   >
-  /** The virtual time in ms. */
+  /** The simulated time in ms. */
   readonly now?: number
   /** The number of the delivery. */
   readonly count?: number

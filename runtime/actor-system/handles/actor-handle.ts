@@ -27,9 +27,9 @@ import type { ResolveArguments } from '../engines/stub-types.ts'
 import { getStatechart } from '../engines/xstate/actor-kind.ts'
 import { mapActorReferences, toActorReferences } from '../engines/xstate/actor-reference.ts'
 import { allowTimersOfAsyncCallbacks } from '../engines/xstate/script-clock.ts'
+import { withSimulatedGlobals } from '../engines/xstate/simulated-globals.ts'
 import { isXStateSnapshot, type XStateActorSnapshot } from '../engines/xstate/snapshot.ts'
 import { createRejectEvent, EMIT, isEventObject, RESOLVE } from '../engines/xstate/stub.ts'
-import { withVirtualGlobals } from '../engines/xstate/virtual-globals.ts'
 import { isSupervised } from '../processes/supervision.ts'
 import type { ActorIncarnation } from '../state/state.ts'
 import { formatStateValue } from '../statechart/state-value.ts'
@@ -518,7 +518,7 @@ function evaluateAsNextStep(
     drawCount,
     reads: [],
   }
-  return withVirtualGlobals(globals, evaluate)
+  return withSimulatedGlobals(globals, evaluate)
 }
 
 const getBlindSpots = () => getEvaluation()?.listener.blindSpots

@@ -25,7 +25,7 @@ export interface ReadListener {
   /**
    * Something else was read, such as the counters of some traffic. `describe` returns one line for a report.
    *
-   * @param cumulativeSinceMs For a total that can hide a present failure, the virtual time at which its count began.
+   * @param cumulativeSinceMs For a total that can hide a present failure, the simulated time at which its count began.
    */
   onOtherRead?(id: string, describe: () => string, cumulativeSinceMs?: number): void
 }

@@ -35,7 +35,7 @@ export class Observers {
   readonly afterStep = new Emitter<[]>()
   /** An operation is about to be applied, unless it belongs to a scheduled fault. Listeners may advance time. */
   readonly beforeOperation = new Emitter<[ExternalOperation]>()
-  /** Every applied operation, including those of scheduled faults, with the virtual time at which it began. */
+  /** Every applied operation, including those of scheduled faults, with the simulated time at which it began. */
   readonly operations = new Emitter<Parameters<OperationListener>>()
   /** Every operation that a replay needs, even after `discardRecording()`. */
   readonly recording = new Emitter<[RecordedExternalOperation]>()

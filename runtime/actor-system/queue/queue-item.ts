@@ -38,7 +38,7 @@ export interface PeriodicSchedule {
   readonly catchUpMs: number
   /** 0 unless the timer is a watchdog. */
   readonly heartbeatMs: number
-  /** The virtual time from which a tick is ordinary. */
+  /** The simulated time from which a tick is ordinary. */
   readonly idleUntilMs: number
   /** The interval of the ticks that the timer is sleeping through, or 0. */
   readonly tickMs: number

@@ -15,7 +15,7 @@ export interface Recording<Setting = unknown> {
   /** The configuration from which the caller rebuilds the initial actor system. The runtime does not interpret it. */
   readonly setting: Setting
   readonly operations: readonly RecordedExternalOperation[]
-  /** The delivery count, step count and virtual time at the end of the run. */
+  /** The delivery count, step count and simulated time at the end of the run. */
   readonly end: { readonly count: number; readonly steps: number; readonly at: number }
 }
 

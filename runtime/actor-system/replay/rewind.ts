@@ -4,7 +4,7 @@ import type { ActorSystem } from '../actor-system.ts'
 import { createRecording, replayRecording } from './record.ts'
 
 /**
- * Returns an independent copy of `system` as it was at a virtual time, including the operations applied at that time.
+ * Returns an independent copy of `system` as it was at a simulated time, including the operations applied at that time.
  *
  * @param checkpoint An earlier fork of `system`.
  */

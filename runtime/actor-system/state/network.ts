@@ -44,7 +44,7 @@ export interface NetworkState {
   releasedAtMs: number
 }
 
-/** A link whose sender lacks an acknowledgement. Times are virtual milliseconds. */
+/** A link whose sender lacks an acknowledgement. Times are simulated milliseconds. */
 export interface StalledLink {
   /** The sequence number of the unacknowledged message. */
   readonly seq: number

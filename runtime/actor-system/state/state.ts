@@ -44,7 +44,7 @@ export interface ActorRecord {
   channels: ChannelTable
   /** The in-process children, which terminate with this actor. */
   children: Set<Address> | undefined
-  /** The virtual time until which the actor is busy. Meanwhile, items wait in `mailbox`. */
+  /** The simulated time until which the actor is busy. Meanwhile, items wait in `mailbox`. */
   busyUntil: number
   mailbox: readonly EventQueueItem[]
 }
@@ -174,7 +174,7 @@ export interface QuietPeriod {
   readonly isIdle: boolean
 }
 
-/** How often an actor has entered a state, and the virtual time of the last entry. */
+/** How often an actor has entered a state, and the simulated time of the last entry. */
 export interface EntryCount {
   readonly count: number
   readonly lastAtMs: number
@@ -185,7 +185,7 @@ export interface EntryCount {
 export interface ActorSystemOptions {
   /** The seed from which all randomness in the run is derived. Default 42. */
   readonly seed: number
-  /** The wall-clock time at virtual time 0, in ms since the Unix epoch. Default 2026-01-01T00:00:00Z. */
+  /** The wall-clock time at simulated time 0, in ms since the Unix epoch. Default 2026-01-01T00:00:00Z. */
   readonly epochMs: number
   readonly latencies: NetworkLatencies
   /** The duration of a disk sync in ms. Default 1. */
@@ -266,9 +266,9 @@ export interface ActorSystemState {
   skewed: boolean
   /** Whether any host's disk was ever full. If not, a step skips the host lookup. */
   hasFilledDisk: boolean
-  /** The virtual time of the last operation that injected or ended a fault. */
+  /** The simulated time of the last operation that injected or ended a fault. */
   lastFaultAt: number
-  /** The virtual time of the last ordinary timer, fault or external operation. */
+  /** The simulated time of the last ordinary timer, fault or external operation. */
   lastActivityAt: number
   quietPeriod: QuietPeriod | undefined
   /** The total of the idle time that has been skipped, in ms. */

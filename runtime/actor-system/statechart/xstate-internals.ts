@@ -56,7 +56,7 @@ export function evaluateGuard(guard: unknown, snapshot: AnyMachineSnapshot, even
   return state.next(snapshot, event) !== undefined
 }
 
-/** The kinds of actor that wait for something outside virtual time. A stub runs in their place. */
+/** The kinds of actor that wait for something outside simulated time. A stub runs in their place. */
 export type AsyncActorKind = 'promise' | 'callback' | 'observable' | 'event-observable'
 
 /**

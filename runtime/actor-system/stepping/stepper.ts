@@ -5,7 +5,7 @@ import { isAssertionError } from '#actor-model/base/assertion'
 import { getErrorMessage } from '#actor-model/base/error-message'
 import type { Address, Effect } from '#actor-model/contract'
 import { EMBEDDED_STEP_EVENT, steppingSystem } from '#actor-model/contract'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { ActorUsageError } from '#actor-model/options/usage-error'
 import { withEventDeliveryMetadata } from '#actor-model/with-delivery'
 import type { ActorSnapshot, MachineStepResult } from '../engines/logic.ts'
@@ -266,7 +266,7 @@ export class ActorStepper {
     } else if (!(error instanceof DiskFullError)) {
       const sender = item.from === '' || item.from === item.to ? '' : ` from ${item.from}`
       const message = `actor ${item.to} (${logic.id}) crashed on the event ${item.event.type}${sender}: ${getErrorMessage(error)}`
-      const position = `At ${formatVirtualTime(now)} (seed ${options.seed}, delivery ${cause})`
+      const position = `At ${formatSimulatedTime(now)} (seed ${options.seed}, delivery ${cause})`
       const failure = new MachineCrashedError(message, { cause: error, machine: logic.id, address: item.to, position })
       if (options.strict) {
         this.observers.finishFailedStep(() => this.keepFailure(item.to, actor, error))

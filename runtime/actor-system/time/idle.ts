@@ -13,7 +13,7 @@ import type { ObserverTimers } from './observer-timers.ts'
 /** An ordinary timer, or the deadline of a periodic one. */
 export interface PendingTimer {
   readonly timer: EventQueueItem
-  /** The virtual time at which it acts, in milliseconds. */
+  /** The simulated time at which it acts, in milliseconds. */
   readonly dueMs: number
 }
 
@@ -31,7 +31,7 @@ function getPeriodicSchedule({ schedule, due }: EventQueueItem): PeriodicSchedul
 export const isOrdinaryTimer = (item: EventQueueItem): boolean =>
   item.kind === 'timer' && item.schedule?.class !== 'housekeeping' && getPeriodicSchedule(item) === undefined
 
-/** Returns the virtual time beyond which a skip must not go because of this item. */
+/** Returns the simulated time beyond which a skip must not go because of this item. */
 const getBarrierMs = (item: EventQueueItem): number => getPeriodicSchedule(item)?.idleUntilMs ?? item.due
 
 const listLiveItems = (state: ActorSystemState, items = state.eventQueue.items): readonly EventQueueItem[] =>
@@ -87,12 +87,12 @@ export class IdleTime {
     this.applySkip = applySkip
   }
 
-  /** How much of the virtual time was idle and has been skipped, in ms. */
+  /** How much of the simulated time was idle and has been skipped, in ms. */
   get skippedMs(): number {
     return this.state.skippedMs
   }
 
-  /** The virtual time of the last ordinary timer, fault or external operation. */
+  /** The simulated time of the last ordinary timer, fault or external operation. */
   get lastActivityMs(): number {
     return this.state.lastActivityAt
   }
@@ -135,7 +135,7 @@ export class IdleTime {
   }
 
   /**
-   * If the system is idle, skips to `catchUpMs` before the next other event or RxJS timer, or before the virtual time
+   * If the system is idle, skips to `catchUpMs` before the next other event or RxJS timer, or before the simulated time
    * `limitMs`. The skip is a recorded operation. See `planSkip` for when to call this method, and for `isBusy`.
    */
   skip(limitMs: number, isBusy?: () => boolean): void {
@@ -167,7 +167,7 @@ export class IdleTime {
 }
 
 /**
- * Updates the quiet period, and returns the virtual time to skip to, if any. Call it only directly after a step, so that
+ * Updates the quiet period, and returns the simulated time to skip to, if any. Call it only directly after a step, so that
  * the result does not depend on who else looks at the system.
  *
  * @param limitMs The end of the wait.

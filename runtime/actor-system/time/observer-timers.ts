@@ -29,7 +29,7 @@ export class ObserverTimers {
     return this.timers.length === 0
   }
 
-  /** The virtual time in ms at which the next timer fires, or Infinity. */
+  /** The simulated time in ms at which the next timer fires, or Infinity. */
   get nextDueMs(): number {
     return this.timers[0]?.dueMs ?? Infinity
   }
@@ -39,7 +39,7 @@ export class ObserverTimers {
     return this.timers
   }
 
-  /** The virtual time in ms. A callback never reads a time before its own. */
+  /** The simulated time in ms. A callback never reads a time before its own. */
   get now(): number {
     return Math.max(this.state.now, this.firing?.dueMs ?? 0)
   }

@@ -4,7 +4,7 @@
  */
 
 import { groupBy } from '#actor-model/base/collections'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { BlockingPodReason, NodeFinding, NodeUtilization, PoolOutcome } from '#protocol/cluster-autoscaler'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import type { AutoscalerState } from '../queries/autoscaler-state.ts'
@@ -36,7 +36,7 @@ function describeInactivity({ status, findings: { halt } }: AutoscalerState): st
 }
 
 const formatTime = ({ epochMs }: AutoscalerState, sinceEpochMs: number): string =>
-  formatVirtualTime(sinceEpochMs - epochMs)
+  formatSimulatedTime(sinceEpochMs - epochMs)
 
 /** Says why the autoscaler has not given an unschedulable pod a node. Returns nothing in a cluster without one. */
 export function describeScaleUp(autoscaler: AutoscalerState | undefined, pod: Pod): string[] {

@@ -1,7 +1,7 @@
 /** The containers of the user's programs that were killed or have exited abnormally, also in pods that are gone. */
 
 import { groupBy } from '#actor-model/base/collections'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatDuration } from '#base/time/duration'
 import type { ProgramExitNote } from '#machines/container/node-process/observation'
 import type { Event } from '#protocol/objects'
@@ -20,7 +20,7 @@ const formatContainer = ({ container, pod }: ProgramExitNote): string => `contai
  * are alike share a line.
  *
  * @param events The Events of the cluster.
- * @param epochMs The wall-clock time that virtual time 0 stands for.
+ * @param epochMs The wall-clock time that simulated time 0 stands for.
  */
 export function describeProgramExits(
   notes: readonly ProgramExitNote[],
@@ -31,7 +31,7 @@ export function describeProgramExits(
   const abnormal = newestFirst.filter(({ exitCode }) => exitCode !== 0)
   const groups = groupBy(abnormal, describeExit)
   const exits = groups.slice(0, MAX_LISTED_EXITS).map(([last, ...earlier]) => {
-    const time = formatVirtualTime(last.at - epochMs)
+    const time = formatSimulatedTime(last.at - epochMs)
     const when = earlier.length === 0 ? `at ${time}` : `${earlier.length + 1} times, last at ${time}`
     const log = last.lastLines.length === 0 ? [] : [`its last log lines: ${last.lastLines.join(' | ')}`]
     return [`${describeExit(last)}, ${when}`, ...log]

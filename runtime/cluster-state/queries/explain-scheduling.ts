@@ -24,7 +24,7 @@ import { type SchedulerProtocol, schedulerActor } from '#machines/control-plane/
 import type { ApiObject, Pod } from '#protocol/objects'
 import { isInState } from '#protocol/states'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import { withVirtualDate } from '#runtime/actor-system/engines/xstate/virtual-date'
+import { withSimulatedDate } from '#runtime/actor-system/engines/xstate/simulated-date'
 import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { ObjectName, ObjectReference } from '../names/object-name.ts'
 import { parseNamedQuery } from '../names/query-arguments.ts'
@@ -60,7 +60,7 @@ export function explainPodScheduling(
   const { namespace, name } = parsePodName(call, cluster, pod, options)
   const object = cluster.reader.find('pods', name, namespace) as Pod | undefined
   if (object === undefined) throw new UsageError(`${call}: there is no pod "${name}" in the namespace "${namespace}"`)
-  return withVirtualDate(
+  return withSimulatedDate(
     () => cluster.system.wallClockMs,
     () => explainScheduling(getSchedulerState(cluster), object),
   )
@@ -127,7 +127,7 @@ export class SchedulingAttemptRecorder {
 
 /** Runs the plugins of an attempt again. A user's plugin may read `Date`, which therefore has the attempt's time. */
 export const explainAttempt = ({ at, schedulerState, pod }: RecordedAttempt, epochMs: number): SchedulingExplanation =>
-  withVirtualDate(
+  withSimulatedDate(
     () => epochMs + at,
     () => explainScheduling(schedulerState, pod),
   )

@@ -63,7 +63,7 @@ export class ObjectReader {
     return listCurrentApiServers(this.system, this.options)
   }
 
-  /** The virtual time. Reading it does not prevent skipping. */
+  /** The simulated time. Reading it does not prevent skipping. */
   get nowMs(): number {
     return this.system.internals.now
   }

@@ -55,7 +55,7 @@ export interface ObjectRead {
   readonly sources?: readonly ApiObject[] | undefined
 }
 
-/** A call that took virtual time and gave a result, such as a request or `kubectl get`. */
+/** A call that took simulated time and gave a result, such as a request or `kubectl get`. */
 export interface CallRead {
   readonly startMs: number
   /** The call and its outcome, for a report. */

@@ -40,7 +40,7 @@ import { FAKE_NODE_PREFIX, getControlPlaneEndpoint, type ProcessInputFactories }
 const getDiskBytes = ({ capacity }: KubeletInput): number | undefined =>
   parseQuantityValue(capacity['ephemeral-storage']) || undefined
 
-/** @param powerOnMs The virtual time at which the cluster's own nodes are first powered on. */
+/** @param powerOnMs The simulated time at which the cluster's own nodes are first powered on. */
 export const createProcessInputFactories = (options: ResolvedClusterOptions, powerOnMs = 0): ProcessInputFactories => ({
   etcd: (host, members) => ({
     name: host,

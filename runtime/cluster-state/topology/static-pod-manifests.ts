@@ -23,7 +23,7 @@ import { getPodResource, parseStaticPod } from './static-pods.ts'
 const manifestSchema = v.union([v.string(), openObject()], expecting('YAML text or an object'))
 
 /**
- * The directory /etc/kubernetes/manifests of each node. Changes take effect as virtual time advances, and survive reboots.
+ * The directory /etc/kubernetes/manifests of each node. Changes take effect as simulated time advances, and survive reboots.
  *
  * @example
  * cluster.staticPods.write('node-1', podYaml) // a Pod named `web` appears as `web-node-1`

@@ -47,7 +47,7 @@ export interface KubectlResult {
 export interface Blocker {
   /** `Kind/namespace/name`. */
   readonly object: string
-  /** The virtual time at which the wait ended. */
+  /** The simulated time at which the wait ended. */
   readonly objectAtMs: number
 }
 

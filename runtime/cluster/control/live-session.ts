@@ -39,7 +39,7 @@ export interface TerminalEntry {
   readonly stderr: string
   /** Absent while the command runs. */
   readonly exitCode?: number
-  /** The virtual time for which the command may run. */
+  /** The simulated time for which the command may run. */
   readonly limitMs: number
 }
 
@@ -52,7 +52,7 @@ export class LiveSession {
   private recorder: TraceRecorder
   private commands: { entry: TerminalEntry; readonly id: number; readonly startMs: number; isExtended?: true }[] = []
 
-  /** @param setSpeed Sets the ratio of virtual to real time; 0 pauses. */
+  /** @param setSpeed Sets the ratio of simulated to real time; 0 pauses. */
   constructor(cluster: Cluster, setSpeed: (factor: number) => void) {
     this.cluster = cluster
     this.setSpeed = setSpeed

@@ -21,12 +21,12 @@ import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiDiscoverResponse, ApiRequest, ApiResponse } from '#protocol/api'
 import { objectKey } from '#protocol/objects'
 import { withLogicKind } from '#runtime/actor-system/engines/xstate/actor-kind'
-import { throwFatalError } from '#runtime/actor-system/engines/xstate/step'
 import {
   getStepElapsedMs,
-  type VirtualGlobals,
-  withVirtualGlobals,
-} from '#runtime/actor-system/engines/xstate/virtual-globals'
+  type SimulatedGlobals,
+  withSimulatedGlobals,
+} from '#runtime/actor-system/engines/xstate/simulated-globals'
+import { throwFatalError } from '#runtime/actor-system/engines/xstate/step'
 import { getRootAddress } from '#runtime/actor-system/handles/spawned'
 import { assertSynchronousResult, isProgrammingError } from '#runtime/cluster-state/condition'
 import { getRole } from '#runtime/cluster-state/names/component-name'
@@ -42,7 +42,7 @@ import type { ControllerClient } from './types.ts'
 interface History<Input> {
   readonly input: Input
   /** Each execution sees the same time and the same random numbers. */
-  readonly globals: Pick<VirtualGlobals, 'clockMs' | 'elapsedMs' | 'seed'>
+  readonly globals: Pick<SimulatedGlobals, 'clockMs' | 'elapsedMs' | 'seed'>
   readonly requests: readonly ClientRequest[]
   readonly responses: readonly ApiResponse[]
   /** Undefined until a request for a custom resource has led to discovery, which gives its scope and its plural. */
@@ -173,7 +173,7 @@ function advance<Output, Input>(
   let end: Snapshot<Output>
   try {
     const globals = { ...history.globals, owner: scope.sessionId, drawCount: 0, reads: [] }
-    const output = withVirtualGlobals(globals, () => run(client, copyJson(history.input)))
+    const output = withSimulatedGlobals(globals, () => run(client, copyJson(history.input)))
     assertSynchronousResult(output, 'the function')
     end = { status: 'done', output, error: undefined }
   } catch (error) {

@@ -17,7 +17,7 @@ export interface HelmProgram {
   /** @throws {UsageError} When Helm is not installed, or is neither version 3 nor 4. */
   getMajorVersion(): 3 | 4
   /**
-   * Runs Helm against a read-only view of the cluster, while virtual time stands still. The call changes nothing, and
+   * Runs Helm against a read-only view of the cluster, while simulated time stands still. The call changes nothing, and
    * works while the control plane is down. Its output is reused for an equal call, so that a template's random values are
    * the same in every run of a test. A release in JSON lacks `info.first_deployed` and `info.last_deployed`.
    *

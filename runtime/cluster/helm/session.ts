@@ -1,6 +1,6 @@
 /** What the verbs of Helm share: the client, the stored revisions, hooks and waits. */
 
-import { type Duration, formatVirtualTime, toMilliseconds } from '#actor-model/options/duration'
+import { type Duration, formatSimulatedTime, toMilliseconds } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
 import { formatDuration } from '#base/time/duration'
 import { formatRfc3339 } from '#base/time/time'
@@ -112,7 +112,7 @@ export class HelmSession {
     if (command.timeoutMs !== undefined) this.timeout = formatDuration(command.timeoutMs) as Duration
   }
 
-  /** The virtual time, in the format of a release. */
+  /** The simulated time, in the format of a release. */
   get timestamp(): string {
     return formatRfc3339(this.cluster.options.epoch + this.cluster.clock.now)
   }
@@ -407,7 +407,7 @@ class ReleaseHookRunner implements HookRunner {
     const hit = failure?.reason === 'HookFailed' ? this.findFault?.() : undefined
     if (hit !== undefined && earlierFailures.length < MAX_HOOK_REPEATS) {
       const delayMs = RETRY_INTERVAL_MS * 2 ** earlierFailures.length
-      const time = formatVirtualTime(clock.now)
+      const time = formatSimulatedTime(clock.now)
       earlierFailures.push(
         `An earlier run of the hook failed at ${time}, after an injected fault: ${describeFault(hit.fault)}`,
       )

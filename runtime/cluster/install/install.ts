@@ -1,4 +1,4 @@
-/** Installs an application with a sequence of kubectl commands, and advances virtual time until they have ended. */
+/** Installs an application with a sequence of kubectl commands, and advances simulated time until they have ended. */
 
 import { groupBy } from '#actor-model/base/collections'
 import type { Duration } from '#actor-model/options/duration'

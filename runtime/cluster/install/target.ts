@@ -20,7 +20,7 @@ export interface InstallTarget extends ReadableCluster {
   readonly assumedWrites: { noteHookSuccess(hook: ManifestObject): void }
 }
 
-/** Advances virtual time until a condition holds or a limit has passed. */
+/** Advances simulated time until a condition holds or a limit has passed. */
 export type WaitUntil = (condition: () => boolean, withinMs: number) => void
 
 export function waitUntil({ clock }: InstallTarget, condition: () => boolean, withinMs: number): void {

@@ -1,6 +1,6 @@
 /** Drives a cluster's clock with the events of a real connection. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { ResourceInfo } from '#api/schema/schema'
 import type { ApiResponse } from '#protocol/api'
 import type { KubectlCommandLine } from '#protocol/kubectl'
@@ -155,7 +155,7 @@ export class RealSession implements RealTimePeer {
       if (event.type === 'heartbeat') return
     }
     const { context } = this.connection.server
-    const message = `the connection to the context "${context}" was interrupted at ${formatVirtualTime(clock.now)}, so the test may have seen outdated objects. Check the connection, and run the test again`
+    const message = `the connection to the context "${context}" was interrupted at ${formatSimulatedTime(clock.now)}, so the test may have seen outdated objects. Check the connection, and run the test again`
     this.fail(new RealClusterError(message))
   }
 

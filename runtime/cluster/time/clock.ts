@@ -1,4 +1,4 @@
-/** Advances a cluster's virtual time. Every wait, in the cluster and in the test engine, is a call of `advance`. */
+/** Advances a cluster's simulated time. Every wait, in the cluster and in the test engine, is a call of `advance`. */
 
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { assertMayAct } from '#runtime/actor-system/engines/reentry'
@@ -13,7 +13,7 @@ const IDLE_INTERVAL_MS = 250
 const WRITE_SAMPLING = { intervalMs: 1_000, spanMs: 20_000 }
 
 export interface AdvanceOptions {
-  /** The limit in virtual time. Default: none. */
+  /** The limit in simulated time. Default: none. */
   readonly withinMs?: number
   /**
    * When the condition is evaluated: after each `step`, at each `observation` (the default), or at an interval in
@@ -23,7 +23,7 @@ export interface AdvanceOptions {
   /** Selects the steps between observations after which the condition is evaluated too. Default: none. */
   readonly isDue?: () => boolean
   /**
-   * Returns the next virtual time at which the condition can change although nothing happens, apart from scheduled
+   * Returns the next simulated time at which the condition can change although nothing happens, apart from scheduled
    * observations. Idle time is skipped up to then. By default, a condition that reads the time prevents skipping.
    */
   readonly wakeAtMs?: () => number
@@ -42,7 +42,7 @@ export interface RealTimePeer {
   /** The present time of a peer that does not wait for the clock, in milliseconds. */
   readonly presentMs?: number
   /**
-   * Lets the program react before virtual time moves on to `nextMs`.
+   * Lets the program react before simulated time moves on to `nextMs`.
    *
    * @returns Whether it has changed the simulation, in which case it is called again.
    */
@@ -71,7 +71,7 @@ export class ClusterClock {
   private readonly errorListeners = new Set<(error: unknown) => void>()
   /** The error listeners of the cluster that was forked. They are called while the fork has none of its own. */
   private inheritedErrorListeners: ReadonlySet<(error: unknown) => void> = new Set()
-  /** Virtual times at which observers run even if no event is due, in ascending order. */
+  /** Simulated times at which observers run even if no event is due, in ascending order. */
   private scheduledObservations: readonly number[] = []
   private lastObservedAt = 0
   private lastObservedRevision = 0
@@ -89,7 +89,7 @@ export class ClusterClock {
     })
   }
 
-  /** The virtual time, for the engine's own use inside a condition. Reading it does not prevent skipping. */
+  /** The simulated time, for the engine's own use inside a condition. Reading it does not prevent skipping. */
   get now(): number {
     return this.system.internals.now
   }
@@ -121,7 +121,7 @@ export class ClusterClock {
   }
 
   /**
-   * Returns the virtual time at which this clock saw the revision change last, in milliseconds, or -Infinity. It may be
+   * Returns the simulated time at which this clock saw the revision change last, in milliseconds, or -Infinity. It may be
    * later than the write: see `WRITE_SAMPLING`.
    */
   findLastWriteMs(): number {
@@ -137,7 +137,7 @@ export class ClusterClock {
 
   /**
    * Calls `observer` after every API write, fault, command or step of a spawned actor, and otherwise about every 50 ms
-   * of virtual time. Returns a function that removes the observer.
+   * of simulated time. Returns a function that removes the observer.
    *
    * @param onOtherStep Is called after each step that the observers do not see. That is no observation, so it moves
    *   neither the next one nor the end of another wait.
@@ -171,7 +171,7 @@ export class ClusterClock {
   }
 
   /**
-   * Makes all observers run at the virtual time `at`, in milliseconds, even if no event is due then.
+   * Makes all observers run at the simulated time `at`, in milliseconds, even if no event is due then.
    *
    * @returns A function that withdraws the request. Call it at most once. No idle time is skipped across an observation.
    */
@@ -189,13 +189,13 @@ export class ClusterClock {
     return () => void this.tickSubscribers--
   }
 
-  /** Skips no idle time before the virtual time `atMs`. */
+  /** Skips no idle time before the simulated time `atMs`. */
   postponeSkipping(atMs: number): void {
     this.noSkipBeforeMs = Math.max(this.noSkipBeforeMs, atMs)
   }
 
   /**
-   * If the cluster is idle, skips to shortly before the next event, the next scheduled observation or the virtual time
+   * If the cluster is idle, skips to shortly before the next event, the next scheduled observation or the simulated time
    * `limitMs`. Call it directly after each step.
    */
   skipIdleTime(limitMs: number): void {
@@ -228,7 +228,7 @@ export class ClusterClock {
     }
   }
 
-  /** Advances to the virtual time `endMs`, or further if idle time is skipped, which may go up to `skipLimitMs`. */
+  /** Advances to the simulated time `endMs`, or further if idle time is skipped, which may go up to `skipLimitMs`. */
   private runUntil(endMs: number, skipLimitMs: () => number): void {
     const isObserved = this.observers.length > 0 || this.peer !== undefined
     if (isObserved) this.stepUntil(() => false, endMs, skipLimitMs)
@@ -248,9 +248,9 @@ export class ClusterClock {
   }
 
   /**
-   * Advances virtual time until `isDone` returns true, which is evaluated first and last too.
+   * Advances simulated time until `isDone` returns true, which is evaluated first and last too.
    *
-   * @param isDone Gets the virtual time of the limit.
+   * @param isDone Gets the simulated time of the limit.
    * @returns False if the limit was reached or no event is left.
    */
   advance(isDone: (deadlineMs: number) => boolean, options: AdvanceOptions = {}): boolean {
@@ -264,7 +264,7 @@ export class ClusterClock {
     }
   }
 
-  /** Virtual time outruns the timers of a peer, so a wait starts again if the peer was only asleep. */
+  /** Simulated time outruns the timers of a peer, so a wait starts again if the peer was only asleep. */
   awaitLateWork(): boolean {
     return this.reportErrors(() => this.peer?.awaitLateWork() ?? false)
   }
@@ -389,7 +389,7 @@ export class ClusterClock {
     return nextEventAt === Infinity ? Infinity : Math.min(nextEventAt, this.system.now + IDLE_INTERVAL_MS)
   }
 
-  /** The virtual time of the next event, RxJS timer or scheduled observation. */
+  /** The simulated time of the next event, RxJS timer or scheduled observation. */
   private get nextEventAt(): number {
     const { due = Infinity, observerTimers } = this.system
     return Math.min(due, observerTimers.nextDueMs, this.scheduledObservations[0] ?? Infinity)

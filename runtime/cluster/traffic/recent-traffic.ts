@@ -65,7 +65,7 @@ export function createNoDataError({ input, last }: TrafficContext, field: string
   )
 }
 
-/** Whether the look-ahead has skipped requests since the virtual time `sinceMs`. It skips only those that succeed. */
+/** Whether the look-ahead has skipped requests since the simulated time `sinceMs`. It skips only those that succeed. */
 function hasSkippedRequests(system: ActorSystem, address: Address, context: TrafficContext, sinceMs: number): boolean {
   const { input, sent, unsent, isLookingAhead, skippedUntilMs = -Infinity } = context
   if (skippedUntilMs > sinceMs) return true

@@ -1,6 +1,6 @@
 /** The waits of a `Cluster` that throw at their limit, and so count as checks. */
 
-import { type Duration, formatVirtualTime, toMilliseconds } from '#actor-model/options/duration'
+import { type Duration, formatSimulatedTime, toMilliseconds } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
 import { formatObjectId, type SimulatorAssumption } from '#api/assumptions/assumption'
 import { rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
@@ -62,7 +62,7 @@ export class WaitTimeoutError extends Error {
     options: TimeoutDetails = {},
   ) {
     const { details = [], object, isInconclusive = false, reads } = options
-    const heading = `${summary} (seed ${cluster.system.seed}, at ${formatVirtualTime(cluster.now)})`
+    const heading = `${summary} (seed ${cluster.system.seed}, at ${formatSimulatedTime(cluster.now)})`
     const redactor = getRedactor(isCluster(cluster) ? cluster : undefined)
     // A test lists the facts itself, so they are only in the message.
     const facts = isCluster(cluster) ? describeFacts(cluster, details.join('\n')) : []

@@ -56,7 +56,7 @@ export class Deadline {
     this.listFaults = followsFaults && !isObserving(cluster) ? listFaults : () => []
   }
 
-  /** The virtual time at which the wait ends, unless a further fault fires. */
+  /** The simulated time at which the wait ends, unless a further fault fires. */
   get atMs(): number {
     // A fault without a duration counts from its start, so that every wait ends.
     const endsMs = this.listFaults().map(({ endsAtMs, startedAtMs }) => endsAtMs ?? startedAtMs ?? -Infinity)

@@ -75,7 +75,7 @@ interface Observation {
 const POLL_MS = 1_000
 export const MAX_DIAGNOSED_OBJECTS = 3
 
-/** Advances virtual time until every workload is stably ready or has missed the limit. */
+/** Advances simulated time until every workload is stably ready or has missed the limit. */
 export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery = {}): ClusterReadiness {
   const { only, selects = () => true, findBlockers = () => [], within, stableFor } = query
   const wait = resolveWait('', { within, stableFor })

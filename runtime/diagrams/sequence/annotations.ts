@@ -1,13 +1,13 @@
 /** The texts around the rows of a sequence diagram, which all formats share: times, headings, the caption and the key. */
 
-import { formatElapsedTime, formatVirtualTime } from '#actor-model/options/duration'
+import { formatElapsedTime, formatSimulatedTime } from '#actor-model/options/duration'
 import { formatNameKey } from '../name-key.ts'
 import type { SequenceDiagram, SequenceMessage } from '../sequence.ts'
 
 /** Formats the time of a row: exactly if it is that of the run, and rounded if it counts from `originMs`. */
 export function formatRowTime({ atMs, kind }: SequenceMessage, originMs: number | undefined): string {
   if (kind === 'wait' || kind === 'note') return ''
-  if (originMs === undefined) return formatVirtualTime(atMs)
+  if (originMs === undefined) return formatSimulatedTime(atMs)
   const tenths = Math.round((atMs - originMs) / 100)
   return tenths < 600 ? `${tenths / 10}s` : formatElapsedTime(Math.round(tenths / 10) * 1_000)
 }

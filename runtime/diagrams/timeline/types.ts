@@ -1,4 +1,4 @@
-/** A timeline diagram as plain data. Times are virtual, in milliseconds. */
+/** A timeline diagram as plain data. Times are simulated, in milliseconds. */
 
 import type { ShortName } from '../sequence.ts'
 

@@ -23,7 +23,7 @@ import {
   readObjects,
 } from './workloads.ts'
 
-/** How long a failed request stays on the map, in virtual time. */
+/** How long a failed request stays on the map, in simulated time. */
 export const FAILURE_WINDOW_MS = 10_000
 
 type TracedFailure = NonNullable<TracedTrafficResult['failure']>

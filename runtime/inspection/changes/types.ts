@@ -15,7 +15,7 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
   readonly topic: 'command' | 'fault' | WriteDescription['topic'] | TracedAction['type']
   /** The step at which it took effect. For a write, etcd applied it then. */
   readonly step: number
-  /** Virtual time since power-on, in milliseconds. */
+  /** Simulated time since power-on, in milliseconds. */
   readonly atMs: number
   /** The step at which the acting component decided on it. That step has its actor, states and transitions. */
   readonly decisionStep: number
@@ -107,7 +107,7 @@ export interface Explanation {
 }
 
 export interface ExplanationLine {
-  /** Virtual time since power-on, in milliseconds. */
+  /** Simulated time since power-on, in milliseconds. */
   readonly atMs: number
   /** The step of the trace that the line describes. */
   readonly step: number

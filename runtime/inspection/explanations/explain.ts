@@ -1,6 +1,6 @@
 /** Answers why something happened to an object, or why it is not happening. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { ApiObject, Node, Pod, Service } from '#protocol/objects'
 import { describeFailedRemoval, describeScaleDown } from '#runtime/cluster-state/diagnosis/cluster-autoscaler'
 import { describeUndeclaredPorts } from '#runtime/cluster-state/diagnosis/workloads'
@@ -151,7 +151,7 @@ function describeRoutineHistory({ trace, step }: TraceSnapshot, key: string): st
   const revisions = (trace.objects.get(key) ?? []).filter((revision) => revision.step <= step)
   const last = revisions.at(-1)
   if (last === undefined) return 'does not exist yet'
-  const time = formatVirtualTime(trace.getTimeMs(last.step))
+  const time = formatSimulatedTime(trace.getTimeMs(last.step))
   if (last.json === undefined) return `was deleted at ${time}`
   if (last.step === 0) return 'existed when the run began, and has not changed since'
   const skipped = trace.listSkips().some((skip) => skip.step <= step)
@@ -218,7 +218,7 @@ function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
   return {
     question: `Why is ${address} in the state "${state}"?`,
     changes,
-    notes: [`it has been in this state since ${formatVirtualTime(trace.getTimeMs(step))} (${label})`],
+    notes: [`it has been in this state since ${formatSimulatedTime(trace.getTimeMs(step))} (${label})`],
   }
 }
 

@@ -17,7 +17,7 @@ export function listFaultsAt(trace: ClusterTrace, step: number): FaultFact[] {
   return selectFaults([...facts.values()], trace.getTimeMs(Math.min(step, trace.steps.length - 1)))
 }
 
-/** Selects the faults in effect at a virtual time, and then the last that has ended, or several that ended together. */
+/** Selects the faults in effect at a simulated time, and then the last that has ended, or several that ended together. */
 export function selectFaults<F extends FaultPeriod>(faults: readonly F[], nowMs: number): F[] {
   const getEndMs = ({ endedAtMs = Infinity }: F): number => endedAtMs
   const started = faults.filter(({ atMs }) => atMs <= nowMs).sort((a, b) => a.atMs - b.atMs)

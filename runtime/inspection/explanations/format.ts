@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { rejectArgumentsBeyondIndex } from '#actor-model/options/arguments'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { parseOptions } from '#actor-model/options/parse'
 import { listOf, openObject } from '#actor-model/options/schema'
 import { addLabel } from '#runtime/cluster-state/queries/read-log'
@@ -34,9 +34,9 @@ export function formatFaults(faults: readonly FaultPeriod[], shown: readonly str
 }
 
 function formatPeriod({ atMs, endedAtMs }: FaultPeriod): string {
-  const start = formatVirtualTime(atMs)
+  const start = formatSimulatedTime(atMs)
   if (endedAtMs === undefined) return `in effect since ${start}`
-  return endedAtMs === atMs ? `at ${start}` : `from ${start}, ended at ${formatVirtualTime(endedAtMs)}`
+  return endedAtMs === atMs ? `at ${start}` : `from ${start}, ended at ${formatSimulatedTime(endedAtMs)}`
 }
 
 /** Formats an explanation without its faults, for a failure, which lists those at its own time. */
@@ -44,8 +44,8 @@ export function formatCauses({ question, lines }: Explanation): string {
   const select = (label: string): string[] => lines.filter((line) => line.label === label).map(({ text }) => text)
   const [write] = select('Changed by')
   if (write === undefined) {
-    const width = Math.max(MIN_TIME_WIDTH, ...lines.map(({ atMs }) => formatVirtualTime(atMs).length))
-    const rows = lines.map(({ atMs, text }) => `${formatVirtualTime(atMs).padStart(width)}  ${text}`)
+    const width = Math.max(MIN_TIME_WIDTH, ...lines.map(({ atMs }) => formatSimulatedTime(atMs).length))
+    const rows = lines.map(({ atMs, text }) => `${formatSimulatedTime(atMs).padStart(width)}  ${text}`)
     return [question, ...rows].join('\n')
   }
   const causes = lines.length > 1 ? select('Because') : ['no earlier cause is known']

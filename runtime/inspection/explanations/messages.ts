@@ -9,7 +9,7 @@ import { explainObject, findLastTransition } from './explain.ts'
 /** One delivery, or a fault. */
 export interface CausalMessage {
   readonly step: number
-  /** Virtual time since power-on, in milliseconds. */
+  /** Simulated time since power-on, in milliseconds. */
   readonly at: number
   /** Addresses, or empty. */
   readonly from: string

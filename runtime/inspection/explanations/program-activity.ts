@@ -1,7 +1,7 @@
 /** Lists what the user's programs sent, received and logged around the faults of a failed run. It claims no cause. */
 
 import { groupToMap } from '#actor-model/base/collections'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { describeFault } from '#runtime/faults/kinds'
 import { type FaultState, nameChosenPods } from '#runtime/faults/schedule'
 import { TEST_CLIENT, toLane } from '../trace/program-requests.ts'
@@ -100,7 +100,7 @@ function formatRows(rows: readonly Row[], shown: ReadonlySet<Row>): string[] {
     if (omitted > 0) addLine('', `… ${omitted} more`)
     omitted = 0
     const { atMs, text } = row
-    addLine(formatVirtualTime(atMs), text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH - 1)}…` : text)
+    addLine(formatSimulatedTime(atMs), text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH - 1)}…` : text)
   }
   return lines
 }

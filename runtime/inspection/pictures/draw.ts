@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { checkArguments } from '#actor-model/options/arguments'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { openObject, optionsObjectSchema, stringSchema } from '#actor-model/options/schema'
 import { getWorkingActor, resolveComponentName } from '#runtime/cluster-state/names/component-name'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
@@ -85,7 +85,7 @@ export function drawSequence<Slide extends boolean | undefined = undefined>(
 const hasTimeRange = ({ since, until }: RunFilter): boolean => since !== undefined || until !== undefined
 
 function formatRunTimes(trace: ClusterTrace): string {
-  const [first, last] = [0, trace.steps.length - 1].map((step) => formatVirtualTime(trace.getTimeMs(step)))
+  const [first, last] = [0, trace.steps.length - 1].map((step) => formatSimulatedTime(trace.getTimeMs(step)))
   return `the run lasts from ${first} to ${last}`
 }
 

@@ -1,6 +1,6 @@
 /** Selects the changes or messages of a trace that a sequence diagram shows. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { isBanner, type SequenceDiagram, type SequenceMessage } from '#runtime/diagrams/sequence'
 import { listChanges } from '../changes/changes.ts'
 import { listNotes } from '../changes/notes.ts'
@@ -107,7 +107,7 @@ function formatCaption(
     usesApi && 'Components learn of changes by watching the API server.',
     `Not drawn: ${omissions.filter(Boolean).join(', ')}.`,
     rows.some(({ steps }) => steps) && 'A row for several changes is placed at the first of them.',
-    originMs && `Times count from ${formatVirtualTime(originMs)} of the run.`,
+    originMs && `Times count from ${formatSimulatedTime(originMs)} of the run.`,
   ]
   return sentences.filter(Boolean).join(' ')
 }

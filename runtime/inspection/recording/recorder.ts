@@ -220,7 +220,7 @@ export class TraceRecorder {
     return this.backgroundSteps.length
   }
 
-  /** Puts a marker on the timeline at the current virtual time. */
+  /** Puts a marker on the timeline at the current simulated time. */
   mark(kind: TimelineMarker['kind'], text: string, verdict?: TimelineMarker['verdict']): void {
     this.catchUp()
     this.addMarker({ kind, text, step: this.addStep({ label: kind }), ...(verdict && { verdict }) })

@@ -1,7 +1,7 @@
 /** What the control plane lacks, in the words of a report. These are facts about a run, and need not be causes. */
 
 import { groupToMap } from '#actor-model/base/collections'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { ClusterTrace } from '../trace/trace.ts'
 import { getComponentStatus, getLeadership, isElected, isInstalled, listStatusSteps } from './component-status.ts'
 import { listProcesses, type TracedProcess } from './processes.ts'
@@ -68,7 +68,7 @@ export function describeOutages(
 /**
  * Describes the last outage of each program that works again at `endStep`, with its times.
  *
- * @param sinceMs The virtual time of the first fault. An outage that began before it is an election of the boot.
+ * @param sinceMs The simulated time of the first fault. An outage that began before it is an election of the boot.
  */
 export function describeEarlierOutages(trace: ClusterTrace, sinceMs: number, endStep: number): string[] {
   const addresses = listControlPlaneProcesses(trace).map(({ address }) => address)
@@ -101,5 +101,5 @@ function describeLongestPhase(
   const phases = starts.map((phase, i) => ({ ...phase, endMs: starts[i + 1]?.startMs ?? endMs }))
   const [longest] = phases.sort((a, b) => b.endMs - b.startMs - (a.endMs - a.startMs))
   if (longest === undefined || longest.endMs === longest.startMs) return undefined
-  return `${longest.text} from ${formatVirtualTime(longest.startMs)} to ${formatVirtualTime(longest.endMs)}`
+  return `${longest.text} from ${formatSimulatedTime(longest.startMs)} to ${formatSimulatedTime(longest.endMs)}`
 }

@@ -2,7 +2,7 @@
 
 import { getErrorMessage } from '#actor-model/base/error-message'
 import type { Address, Effect, NoteSeries } from '#actor-model/contract'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { isRecord } from '#base/collections/records'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ActorSnapshot } from '#runtime/actor-system/engines/logic'
@@ -82,7 +82,7 @@ function describeRepeatedWrites({ notes }: ActorSystem): string[] {
     .sort((a, b) => b.repeatCount - a.repeatCount)
     .map(
       ({ root, request, repeatCount, atMs }) =>
-        `${root} has repeated "${request}" ${repeatCount} times in a row without changing the object, last at ${formatVirtualTime(atMs)}`,
+        `${root} has repeated "${request}" ${repeatCount} times in a row without changing the object, last at ${formatSimulatedTime(atMs)}`,
     )
 }
 
@@ -124,7 +124,7 @@ function describeRecentStates(system: ActorSystem, root: Address): string[] {
   if (recentStates.length === 0 || isStandIn) return []
   const entries = recentStates.map(({ value, atMs, childId, isRestart }) => {
     const state = childId === undefined ? formatStateValue(value) : `${formatStateValue(value)} in its child ${childId}`
-    return `${state} (${isRestart ? 'restarted at ' : ''}${formatVirtualTime(atMs)})`
+    return `${state} (${isRestart ? 'restarted at ' : ''}${formatSimulatedTime(atMs)})`
   })
   return [`the last states of ${root}: ${entries.join(' → ')}`]
 }
@@ -163,7 +163,7 @@ function describeLastErrors(system: ActorSystem, roots: readonly Address[]): str
   return errors.map(({ address, state, childName, error, atMs, hasSucceededSince }) => {
     const actor = state === '' ? address : `${address} (now in ${state})`
     const source = hasSucceededSince ? `${childName}, which has succeeded since` : childName
-    return `${actor} got its last error at ${formatVirtualTime(atMs)} from ${source}: ${formatChildError(error)}`
+    return `${actor} got its last error at ${formatSimulatedTime(atMs)} from ${source}: ${formatChildError(error)}`
   })
 }
 

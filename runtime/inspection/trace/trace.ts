@@ -34,7 +34,7 @@ export interface TracedActor {
 
 /** One delivery to an actor, a fault, or a skip of idle time. */
 export interface TraceStep {
-  /** Virtual time since power-on. */
+  /** Simulated time since power-on. */
   readonly atMs: number
   readonly actor: number
   readonly sender: number
@@ -120,12 +120,12 @@ export interface FailedCheck {
   readonly kind: DiagnosticKind
   /** The object that the failure names. */
   readonly object?: string | null | undefined
-  /** The virtual time at which a command gave up on `object`, which it may have deleted or rolled back since. */
+  /** The simulated time at which a command gave up on `object`, which it may have deleted or rolled back since. */
   readonly objectAtMs?: number | undefined
   readonly reads?: ConditionReads | undefined
 }
 
-/** A request that a failure of `linearizable` shows. Times are virtual, in milliseconds. */
+/** A request that a failure of `linearizable` shows. Times are simulated, in milliseconds. */
 export interface ConflictingOperation {
   /** The event and its response, such as `read → 200 "6"`. */
   readonly label: string
@@ -178,11 +178,11 @@ export interface TimelineMarker {
   readonly endedFaultId?: number
   /** @internal */
   readonly affected?: AffectedPart
-  /** The virtual time at which a skip ends. It begins at the time of its step. */
+  /** The simulated time at which a skip ends. It begins at the time of its step. */
   readonly toMs?: number
 }
 
-/** A fault, and when it was in effect. Times are virtual, in milliseconds since power-on. */
+/** A fault, and when it was in effect. Times are simulated, in milliseconds since power-on. */
 export interface FaultPeriod {
   /** For example `power off node-1 for 5s`. */
   readonly text: string
@@ -205,7 +205,7 @@ export interface TracedFault {
   readonly period?: FaultPeriod
 }
 
-/** A stretch of virtual time in which no periodic timer ticked, because nothing else happened. */
+/** A stretch of simulated time in which no periodic timer ticked, because nothing else happened. */
 export interface TracedSkip {
   readonly step: number
   readonly fromMs: number
@@ -354,7 +354,7 @@ export interface TracedInterception {
 export interface TracedModelStep {
   /** The step of the trace at which the event's action began. The model is in `states` from here to the next entry. */
   readonly step: number
-  /** The virtual time at which the action began. A timer without an action counts from `reachedAtMs`, if it has that. */
+  /** The simulated time at which the action began. A timer without an action counts from `reachedAtMs`, if it has that. */
   readonly startMs: number
   /** The event with its payload, as text. The first entry of a path has `setup`. */
   readonly event: string
@@ -366,7 +366,7 @@ export interface TracedModelStep {
   readonly states: readonly string[]
   /** The ids of the transitions that the event took in the model's statechart. */
   readonly transitions: readonly number[]
-  /** The virtual time from which the state's conditions were true. Absent if it has none, or if they did not hold. */
+  /** The simulated time from which the state's conditions were true. Absent if it has none, or if they did not hold. */
   readonly reachedAtMs?: number | undefined
   readonly status: VerdictStatus
 }
@@ -416,7 +416,7 @@ export interface TraceChunk {
   readonly seed: number
   /** The cluster option `namespace`, unless it is `default`. */
   readonly defaultNamespace?: string
-  /** The wall-clock time that virtual time 0 stands for. */
+  /** The wall-clock time that simulated time 0 stands for. */
   readonly epochMs: number
   /** False for an actor system without Kubernetes, which has no objects. */
   readonly isCluster: boolean

@@ -1,6 +1,6 @@
 /** Experiments on CronJobs and long Jobs. A schedule may not fire for days, so they create Jobs or shorten it. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { parseCron } from '#base/time/cron'
 import { parseOptionalTime } from '#base/time/time'
 import type { ContainerContext } from '#machines/container/container-context'
@@ -146,7 +146,7 @@ export function followLongJob(run: ExperimentRun, id: string, job: Workload): vo
   if (cluster.job(name, { namespace }).complete) return
   const [current = job] = listWorkloads(cluster, job.id)
   const lookAheadMs = Math.round(cluster.now - deployed.cluster.now)
-  const elapsed = formatVirtualTime(lookAheadMs)
+  const elapsed = formatSimulatedTime(lookAheadMs)
   const subject = id === job.id ? 'it' : 'its Job'
   if (hasFinished() || hasFailedAttempt(current)) {
     const message = `${subject} has not succeeded after ${elapsed}: ${current.problem}`

@@ -1,6 +1,6 @@
 /** Runs the application without disruption, to find delayed failures and restarts that no experiment has caused. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { listWorkloads } from '#runtime/cluster/waits/readiness'
 import { getContainerStatuses, type Workload } from '#runtime/cluster-state/queries/workloads'
 import { findLateFailures } from '#runtime/testing/engine/look-ahead/late-failures'
@@ -28,7 +28,7 @@ export function runLookAhead(run: ExperimentRun): void {
   run.late = late
   const { isOutOfSteps, endMs, pending } = late.lookAhead
   if (isOutOfSteps) {
-    const reason = `what happens after ${formatVirtualTime(endMs)}, because the cluster was so busy that the check reached its limit on simulation work`
+    const reason = `what happens after ${formatSimulatedTime(endMs)}, because the cluster was so busy that the check reached its limit on simulation work`
     run.measure(pending.find(({ object }) => object !== null)?.object ?? 'the deployment', `not checked: ${reason}`)
   }
   for (const { cluster, workload, reason, description } of late.failures) {
@@ -38,7 +38,7 @@ export function runLookAhead(run: ExperimentRun): void {
       type: 'stuck',
       id: getOwnerId(workload),
       stage: 'look-ahead',
-      message: `${formatVirtualTime(lookAheadMs)} after the deployment, without any disruption, ${description}`,
+      message: `${formatSimulatedTime(lookAheadMs)} after the deployment, without any disruption, ${description}`,
       lookAheadMs,
       ...observeSymptoms(cluster, workload, deployed.cluster.revision, reason),
     })

@@ -65,7 +65,7 @@ export interface StuckWorkload extends Symptoms {
   readonly id: string
   readonly stage: Stage
   readonly message: string
-  /** For a delayed failure, the time since the deployment, in virtual milliseconds. */
+  /** For a delayed failure, the time since the deployment, in simulated milliseconds. */
   readonly lookAheadMs?: number
   /** Whether the workload recovered after a manual remedy, such as deleting a pod. Absent if none was tried. */
   readonly recoversWithRemedy?: boolean

@@ -1,6 +1,6 @@
 /** Sends requests during an experiment, and records what happens to each workload's pods. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { TrafficOutage } from '#machines/container/network/outages'
 import type { RequestFailure } from '#machines/container/network/types'
 import { PROXY_MIN_SYNC_PERIOD_MS } from '#machines/node/kube-proxy/runner'
@@ -81,7 +81,7 @@ interface PodChange {
 }
 /** Formats the first few changes as evidence. */
 export const formatChanges = (changes: readonly PodChange[], limit = 4): string[] =>
-  changes.slice(0, limit).map(({ atMs, text }) => `${formatVirtualTime(atMs)}: ${text}`)
+  changes.slice(0, limit).map(({ atMs, text }) => `${formatSimulatedTime(atMs)}: ${text}`)
 
 export interface WorkloadHistory {
   readonly workload: Workload

@@ -151,7 +151,7 @@ export class RunConditions {
   }
 
   /**
-   * Calls `check` when the run ends, unless it has failed. It serves checks of the whole history since the virtual time
+   * Calls `check` when the run ends, unless it has failed. It serves checks of the whole history since the simulated time
    * `sinceMs`, such as `linearizable`.
    *
    * @internal

@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { groupBy } from '#actor-model/base/collections'
 import { rejectArgumentsBeyondIndex } from '#actor-model/options/arguments'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { parseOptions } from '#actor-model/options/parse'
 import { listOf, openObject } from '#actor-model/options/schema'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
@@ -31,7 +31,7 @@ export interface UnreachedTimer {
   readonly object: string | null
   /** What would have happened, such as `CronJob/default/report runs`. */
   readonly description: string
-  /** When the timer would have fired, in virtual milliseconds since power-on. */
+  /** When the timer would have fired, in simulated milliseconds since power-on. */
   readonly atMs: number
 }
 
@@ -71,7 +71,7 @@ export interface Coverage extends BaseCoverage {
 
 /** How far the look-ahead of one run got. */
 export interface LookAheadResult {
-  /** The virtual time at which it ended, in milliseconds since power-on. */
+  /** The simulated time at which it ended, in milliseconds since power-on. */
   readonly endMs: number
   /** The timers that were left, earliest first. */
   readonly pending: readonly UnreachedTimer[]
@@ -557,8 +557,8 @@ export function formatLookAhead({ heldUntilMs, pending }: Pick<Coverage, 'heldUn
   if (heldUntilMs === null) return []
   const [next] = pending
   const rest =
-    next === undefined ? 'nothing more is scheduled' : `next: ${next.description} at ${formatVirtualTime(next.atMs)}`
-  return [`checked until ${formatVirtualTime(heldUntilMs)}; ${rest}`]
+    next === undefined ? 'nothing more is scheduled' : `next: ${next.description} at ${formatSimulatedTime(next.atMs)}`
+  return [`checked until ${formatSimulatedTime(heldUntilMs)}; ${rest}`]
 }
 
 /** Warns, once for the whole test, if look-aheads ran out of steps so early that they may have missed a failure. */
@@ -576,8 +576,8 @@ function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
       property: 'look-ahead',
       atMs: endMs,
       seed,
-      message: `Checking stopped at ${formatVirtualTime(endMs)} of simulated time in ${runs}, so a later failure would be missed.`,
-      details: next === undefined ? [] : [`Not reached: ${next.description} at ${formatVirtualTime(next.atMs)}`],
+      message: `Checking stopped at ${formatSimulatedTime(endMs)} of simulated time in ${runs}, so a later failure would be missed.`,
+      details: next === undefined ? [] : [`Not reached: ${next.description} at ${formatSimulatedTime(next.atMs)}`],
       why: 'After your test ends, the simulator keeps running to catch late failures. This cluster was so busy that it reached the default limit on simulation work.',
       fix: "set how long to keep running, such as lookAhead: '1h' (--look-ahead 1h). The work limit then does not apply.",
     }),

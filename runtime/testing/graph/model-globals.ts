@@ -3,7 +3,11 @@ import type { AnyMachineSnapshot, AnyStateNode, EventObject } from 'xstate'
 import { hashString } from '#actor-model/base/random'
 import { tryCall } from '#actor-model/base/try-call'
 import { DEFAULT_EPOCH_MS } from '#runtime/actor-system/actor-system'
-import { isClock, type VirtualGlobals, withVirtualGlobals } from '#runtime/actor-system/engines/xstate/virtual-globals'
+import {
+  isClock,
+  type SimulatedGlobals,
+  withSimulatedGlobals,
+} from '#runtime/actor-system/engines/xstate/simulated-globals'
 import { formatStatePath, type TransitionInfo } from '#runtime/actor-system/statechart/coverage'
 import { evaluateGuard } from '#runtime/actor-system/statechart/xstate-internals'
 import { formatValue } from './identity.ts'
@@ -19,7 +23,7 @@ export function createModelGlobals(
   from: AnyMachineSnapshot | undefined,
   event: EventObject,
   clockMs = DEFAULT_EPOCH_MS,
-): VirtualGlobals {
+): SimulatedGlobals {
   let seed: number | undefined
   return {
     owner,
@@ -51,7 +55,7 @@ export function describeImpureGuard(
 ): string | undefined {
   const globals = createModelGlobals(snapshot.machine.id, snapshot, event)
   try {
-    withVirtualGlobals(globals, () => evaluateGuard(Reflect.get(transition.definition, 'guard'), snapshot, event))
+    withSimulatedGlobals(globals, () => evaluateGuard(Reflect.get(transition.definition, 'guard'), snapshot, event))
   } catch {
     // The step itself may not have reached this guard. What it read before it threw still counts.
   }

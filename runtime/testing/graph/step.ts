@@ -7,7 +7,7 @@ import { withEventDeliveryMetadata } from '#actor-model/with-delivery'
 import { assertMicrostepLimit, toEffects } from '#runtime/actor-system/engines/interpreter'
 import { rethrowRefusal } from '#runtime/actor-system/engines/reentry'
 import { refuseIfMutation } from '#runtime/actor-system/engines/xstate/refusals'
-import { withVirtualGlobals } from '#runtime/actor-system/engines/xstate/virtual-globals'
+import { withSimulatedGlobals } from '#runtime/actor-system/engines/xstate/simulated-globals'
 import { freezeDeeply } from '#runtime/actor-system/handles/freeze'
 import { listTransitions } from '#runtime/actor-system/statechart/coverage'
 import {
@@ -117,7 +117,7 @@ export function stepMachine(machine: AnyStateMachine, parent: ModelNode | undefi
 
 const frozen = /* @__PURE__ */ new WeakSet<object>()
 
-/** Computes a step of a user's machine with virtual globals. The context is frozen first, because paths share it. */
+/** Computes a step of a user's machine with simulated globals. The context is frozen first, because paths share it. */
 function computeUserStep(
   machine: AnyStateMachine,
   from: AnyMachineSnapshot | undefined,
@@ -128,7 +128,7 @@ function computeUserStep(
   // A recorded context holds the objects of a whole cluster, which are too many to freeze.
   if (delivery === undefined) freezeDeeply(from?.context ?? machine.config.context, frozen)
   try {
-    const snapshot = rethrowRefusal(() => withVirtualGlobals(globals, () => withoutActorReads(machine.id, compute)))
+    const snapshot = rethrowRefusal(() => withSimulatedGlobals(globals, () => withoutActorReads(machine.id, compute)))
     return { snapshot, readsGlobals: globals.reads.length > 0 }
   } catch (error) {
     refuseIfMutation(machine.id, error)

@@ -1,6 +1,6 @@
 /** Selects and describes the few operations that show why a history is not linearizable. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { HistoryEntry } from '#machines/container/network/history'
 import type { LinearizabilityViolation } from '#runtime/actor-system/simulation/explore/linearizable'
 import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
@@ -32,7 +32,7 @@ export function describeConflict(
     const index = longest.indexOf(operation)
     return index < 0 ? 'not in this order' : formatState(states[index + 1] as MachineState)
   }
-  // Races take less than the millisecond to which virtual times are printed.
+  // Races take less than the millisecond to which simulated times are printed.
   const originMs = Math.floor((shown[0] as RequestOperation).began)
   const formatOffset = (atMs: number): string => `+${(atMs - originMs).toFixed(3)}ms`
   const inOrder = new Set([...longest.filter((operation) => shown.includes(operation)), stuck, ...shown])
@@ -44,7 +44,7 @@ export function describeConflict(
     describeModel(operation),
   ])
   const details = [
-    `The order that gets furthest, with times from ${formatVirtualTime(originMs)}:`,
+    `The order that gets furthest, with times from ${formatSimulatedTime(originMs)}:`,
     ...alignColumns([['Start', 'End', 'Operation', 'Pod', 'Model'], ...rows]),
   ]
   const atMs = stuck.ended as number

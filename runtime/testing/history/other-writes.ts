@@ -2,7 +2,7 @@
 
 import type { AnyStateMachine } from 'xstate'
 import type { Address } from '#actor-model/contract'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatRequestTarget } from '#machines/container/network/request-names'
 import type { TrafficInput } from '#machines/container/network/traffic'
 import { isSafeMethod } from '#protocol/call-classes'
@@ -33,7 +33,7 @@ export function describeOtherWrites(system: ActorSystem, judged: JudgedTraffic, 
     }
   }
   if (startsMs.size === 0) return []
-  const lines = [...startsMs].map(([call, startMs]) => `  ${call}, from ${formatVirtualTime(startMs)}`)
+  const lines = [...startsMs].map(([call, startMs]) => `  ${call}, from ${formatSimulatedTime(startMs)}`)
   const omitted = lines.splice(MAX_LISTED_WRITES)
   if (omitted.length > 0) lines.push(`  … ${omitted.length} more`)
   return [

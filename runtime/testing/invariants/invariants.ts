@@ -3,7 +3,7 @@
  * several. Only the state that a step changed is checked.
  */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { ApiProfile } from '#api/schema/schema'
 import {
   findRelistViolation,
@@ -42,7 +42,7 @@ const STEP_INVARIANTS: readonly Invariant<never>[] = [
   ...evictionInvariants,
 ]
 
-/** A violated invariant, with the actor and the virtual time of the violating step. */
+/** A violated invariant, with the actor and the simulated time of the violating step. */
 export interface ClusterInvariantViolation {
   readonly description: string
   readonly actor: string
@@ -50,7 +50,7 @@ export interface ClusterInvariantViolation {
   readonly at: number
 }
 export const formatInvariantViolation = ({ description, actor, detail, at }: ClusterInvariantViolation): string =>
-  `always: ${description} (at ${formatVirtualTime(at)}, ${actor}: ${detail})`
+  `always: ${description} (at ${formatSimulatedTime(at)}, ${actor}: ${detail})`
 
 /** Checks invariants on each step of an actor system. Its bookkeeping is kept outside the simulation's state. */
 export class InvariantMonitor {

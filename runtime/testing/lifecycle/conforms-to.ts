@@ -1,7 +1,7 @@
 /** The scenario condition `conformsTo`. */
 import type { AnyStateMachine } from 'xstate'
 import { rejectExtraArguments } from '#actor-model/options/arguments'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
 import { reportRead } from '#runtime/actor-system/handles/reads'
 import type { ObjectQuery } from '#runtime/cluster-state/names/query-arguments'
@@ -23,7 +23,7 @@ export function createConformsTo(run: TestRun) {
     const resourceInfo = query.resource
     const mismatch = state === undefined ? findKindMismatch(machine, resourceInfo.kind) : undefined
     if (mismatch !== undefined) throw new UsageError(`conformsTo: ${mismatch}; name another machine or resource`)
-    const checker = new ConformanceChecker(machine, formatVirtualTime)
+    const checker = new ConformanceChecker(machine, formatSimulatedTime)
     const { property, warning } = checker
     const tracker = new StateTracker(state)
     const watch = watchVersions(cluster, query)

@@ -8,7 +8,7 @@ import { dirname, join, resolve } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { expect, vi } from 'vitest'
 import { resetFilter } from '#cli/output/filter'
-import type { VirtualTimeStatus } from '#cli/serve/control-api'
+import type { SimulatedTimeStatus } from '#cli/serve/control-api'
 import { postToControlApi } from '#cli/serve/control-client'
 import { readKubeconfig } from '#cli/serve/kubeconfig'
 import { type CliResult, runCliCommand } from '#test/support/cli'
@@ -104,8 +104,8 @@ export class Workspace {
       ...createClient({ url, tls: { ca, cert: client.certificate, key: client.key } }, headers),
       url,
       control,
-      readClock: () => control<VirtualTimeStatus>('time'),
-      advance: (advanceMs: number) => control<VirtualTimeStatus>('time', { advance: advanceMs }),
+      readClock: () => control<SimulatedTimeStatus>('time'),
+      advance: (advanceMs: number) => control<SimulatedTimeStatus>('time', { advance: advanceMs }),
     }
   }
 

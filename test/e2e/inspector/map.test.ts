@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { writeReport } from '#cli/public-api/node'
 import { createCluster } from '#runtime/cluster/create'
@@ -218,7 +218,9 @@ test('a fold of the sequence is open from a click until the cursor leaves it', a
 
   await fold.click()
   await poll(countRows).toBeGreaterThan(closedCount)
-  await expectText(page.locator('.sequence .taken')).toContain(formatVirtualTime(trace.getTimeMs(await readStep(page))))
+  await expectText(page.locator('.sequence .taken')).toContain(
+    formatSimulatedTime(trace.getTimeMs(await readStep(page))),
+  )
   await click(page, 'Previous message')
   await poll(countRows).toBe(closedCount)
   await click(page, 'Next message')

@@ -1,7 +1,7 @@
 /** Tests the control endpoints behind `orrery control time` and `orrery control fault`. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { VirtualTimeStatus } from '#cli/serve/control-api'
+import type { SimulatedTimeStatus } from '#cli/serve/control-api'
 import { postToControlApi } from '#cli/serve/control-client'
 import { KubectlSession } from '#test/support/kubectl/session'
 
@@ -11,8 +11,8 @@ beforeAll(async () => {
 })
 afterAll(() => session.end())
 
-const sendControlRequest = (endpoint: 'time' | 'fault', body: unknown): Promise<VirtualTimeStatus> =>
-  postToControlApi<VirtualTimeStatus>(join(session.folder, 'kubeconfig'), `/orrery/${endpoint}`, body)
+const sendControlRequest = (endpoint: 'time' | 'fault', body: unknown): Promise<SimulatedTimeStatus> =>
+  postToControlApi<SimulatedTimeStatus>(join(session.folder, 'kubeconfig'), `/orrery/${endpoint}`, body)
 const isReady = (): boolean => session.cluster.node('node-1').ready
 
 test('a paused clock can be advanced, and resumes at its previous speed', async () => {

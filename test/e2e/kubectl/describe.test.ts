@@ -50,7 +50,7 @@ test('describe prints what the real kubectl prints', { timeout: 300_000 }, async
     const describe = () => maskAges(cluster.fork().kubectl(`describe ${selection}`))
     const before = describe()
     const expected = maskAges(await real.getOutput(`describe ${selection}`))
-    // Requests take virtual time, in which a Lease can be renewed.
+    // Requests take simulated time, in which a Lease can be renewed.
     expect.soft(before === expected ? before : describe(), selection).toBe(expected)
   }
 })

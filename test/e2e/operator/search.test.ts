@@ -323,7 +323,7 @@ describe("an operator's timers and clock", { timeout: 600_000 }, () => {
     expect(inconclusive).toMatchObject([{ property: 'the operator retries a failed request' }])
   })
 
-  test('a new object is new by the clock of the operator, however much virtual time has passed', () => {
+  test('a new object is new by the clock of the operator, however much simulated time has passed', () => {
     const verdict = search(recreation, getCommand('check-age'), { faults: ['crash'], budget: 1 })
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
     expect(verdict.warnings).toMatchObject([{ property: 'untried faults' }])

@@ -49,7 +49,7 @@ test('fail-request rejects a watch', async () => {
 test.each([
   ['delay-request', []],
   ['delay-response', ['a']],
-] as const)('%s waits in virtual time', async (fault, storedMeanwhile) => {
+] as const)('%s waits in simulated time', async (fault, storedMeanwhile) => {
   await add({ kind: fault, verb: 'create', delay: '2m' })
   let code: number | undefined
   void client.create('a').then((response) => (code = response.code))

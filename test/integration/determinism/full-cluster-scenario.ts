@@ -11,7 +11,7 @@ export const HTTP_CLIENT_ADDRESS = 'traffic/network/1'
 const SHOP = { namespace: 'shop' }
 const image = (version: string) => ({ api: `registry.example.com/shop/api:${version}` })
 
-/** Runs the scenario. `onCreate` receives the cluster before virtual time advances. */
+/** Runs the scenario. `onCreate` receives the cluster before simulated time advances. */
 export function runFullClusterScenario(options: ClusterOptions, onCreate: (cluster: Cluster) => void): Cluster {
   const cluster = createCluster({
     nodes: 3,

@@ -12,7 +12,7 @@ import { createObjects, type IdleCase, LEADER, type Workload } from './generate.
 export interface Outcome {
   /** The verdict, and the final state of each object. */
   readonly results: ReadonlyMap<string, string>
-  /** The virtual times at which each milestone was reached, in milliseconds. */
+  /** The simulated times at which each milestone was reached, in milliseconds. */
   readonly milestones: ReadonlyMap<string, readonly number[]>
   /** The share of the script's time that was skipped. */
   readonly skippedShare: number

@@ -1,4 +1,4 @@
-/** An `eventually` whose condition takes virtual time is polled. */
+/** An `eventually` whose condition takes simulated time is polled. */
 import { expect, test } from 'vitest'
 import { scenario } from '#runtime/public-api/index'
 import { runScenario } from '#runtime/public-api/testing'

@@ -73,7 +73,7 @@ test.each<[string, AnyActorLogic, ActorStub, unknown[], unknown[]]>([
   ['callback', callback, { after: '1s', emit: [tick] }, ['tick'], []],
   ['repeat', callback, { after: '1s', emit: [tick], repeat: true }, ['tick'], ['tick', 'tick']],
   ['reply', callback, { after: '2s', receive: ({ type }) => (type === 'ping' ? tick : undefined) }, [], ['tick']],
-])('a stub gives %s in virtual time, in a fork, a rewind and a replay', (_, logic, stub, early, late) => {
+])('a stub gives %s in simulated time, in a fork, a rewind and a replay', (_, logic, stub, early, late) => {
   const cluster = base.fork()
   const actor = cluster.spawn(watch(logic), { stubs: { work: stub } })
   if (logic === callback) actor.send({ type: 'ping' })

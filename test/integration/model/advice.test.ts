@@ -26,7 +26,7 @@ const machine = createMachine({
 })
 
 describe('the action of a step starts at once', () => {
-  /** Returns the virtual time from the assertions of the first state to the action. */
+  /** Returns the simulated time from the assertions of the first state to the action. */
   async function measureDelay(model: Pick<Model, 'machine' | 'states'>, type = 'go') {
     const times: number[] = []
     const action = (c: Cluster) => {

@@ -28,7 +28,7 @@ export class AutoscalerObserver {
   private readonly eventReasons = new Set<string>()
   private revision = 0
   readonly timeline: TimelineEntry[] = []
-  /** The virtual time of the first scan. */
+  /** The simulated time of the first scan. */
   originMs = 0
 
   constructor(cluster: Cluster) {

@@ -45,7 +45,7 @@ export class CloudReplay {
   private readonly cluster = forkControlPlane()
   private readonly cloud = new ScriptedCloud()
   private readonly recording: CloudRecording
-  /** The virtual time of t = 0. */
+  /** The simulated time of t = 0. */
   private readonly origin: number
   private readonly responses = new Map<number, ApiResponse>()
   private readonly writes: ObjectWrite[] = []

@@ -30,7 +30,7 @@ export interface Request {
 /** The user of test/support/real-kubernetes.ts. */
 const ADMIN = { name: 'admin', uid: 'admin', groups: ['system:masters', 'system:authenticated'] }
 const RESPONSE_TIMEOUT_MS = 65_000
-/** Far more deliveries than a small cluster needs in one virtual instant. */
+/** Far more deliveries than a small cluster needs in one simulated instant. */
 const MAX_STEPS_PER_INSTANT = 50_000
 
 export class Client {
@@ -60,7 +60,7 @@ export class Client {
   }
 
   /**
-   * Advances virtual time by `durationMs`, or until `isDone` returns true.
+   * Advances simulated time by `durationMs`, or until `isDone` returns true.
    *
    * @throws When actors keep each other busy without time advancing.
    */
@@ -72,7 +72,7 @@ export class Client {
       const { due = Number.POSITIVE_INFINITY } = system
       if (due > untilMs) return void system.sleep(untilMs)
       steps = due > system.now ? 0 : steps + 1
-      if (steps > MAX_STEPS_PER_INSTANT) throw new Error('hang: virtual time does not advance')
+      if (steps > MAX_STEPS_PER_INSTANT) throw new Error('hang: simulated time does not advance')
       system.step()
     }
   }

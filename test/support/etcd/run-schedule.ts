@@ -11,7 +11,7 @@ import {
 import { checkEtcdHistory, type EtcdHistoryResult } from './history/consistency.ts'
 import { EtcdHistoryRecorder } from './history/recorder.ts'
 
-/** A request or fault, and its virtual time in milliseconds. */
+/** A request or fault, and its simulated time in milliseconds. */
 export interface ScheduledOperation {
   readonly at: number
   readonly operation: ExternalOperation

@@ -154,7 +154,7 @@ export class RuntimeHarness {
     return this
   }
 
-  /** Advances virtual time by `ms`. */
+  /** Advances simulated time by `ms`. */
   wait(ms: number): this {
     this.system.run(this.system.now + ms)
     return this

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { listFieldChanges } from '#base/collections/field-changes'
 import {
   formatTransitionLabel,
@@ -44,7 +44,7 @@ function ActorHeading({ trace, step, id }: PanelProps & { id: number }) {
   const actor = trace.actors[id]
   if (actor === undefined) return null
   const status = getComponentStatus(trace, actor.address, step)
-  const formatTime = (at: number) => formatVirtualTime(trace.getTimeMs(at))
+  const formatTime = (at: number) => formatSimulatedTime(trace.getTimeMs(at))
   let state = formatStatus(status)
   if (step < actor.firstStep) state = `starts at ${formatTime(actor.firstStep)}`
   if (step >= actor.stoppedAt)
@@ -114,7 +114,7 @@ export function ActorPanel({ address, failure, tab, ...props }: ChartPanelProps 
         {...{ statechart, overlay, heading, tools }}
         showsExits
         note={
-          failure && `This shows the moment at which its sync failed, at ${formatVirtualTime(trace.getTimeMs(step))}.`
+          failure && `This shows the moment at which its sync failed, at ${formatSimulatedTime(trace.getTimeMs(step))}.`
         }
         visitedStates={failure?.visitedStates ?? listVisitedStates(trace, id, step)}
       />
@@ -182,7 +182,7 @@ function ActorContext({ trace, step, id }: PanelProps & { id: number }) {
       {step < (trace.actors[id]?.stoppedAt ?? 0) && timers.length > 0 ? (
         timers.map(({ key, dueMs }) => (
           <div class="wrap">
-            {formatTimerName(key)} <span class="muted">in {formatVirtualTime(dueMs - trace.getTimeMs(step))}</span>
+            {formatTimerName(key)} <span class="muted">in {formatSimulatedTime(dueMs - trace.getTimeMs(step))}</span>
           </div>
         ))
       ) : (
@@ -205,7 +205,7 @@ function ActorMessages({ trace, step, select, id }: PanelProps & { id: number })
       <h2>Messages</h2>
       {messages.map(({ step: message, atMs, label, actor, sender }) => (
         <button key={message} class="row" onClick={() => select({ why: String(message) })}>
-          <time>{formatVirtualTime(atMs)}</time>
+          <time>{formatSimulatedTime(atMs)}</time>
           <span class="wrap">
             {label}{' '}
             {actor !== sender && sender >= 0 && (

@@ -1,6 +1,6 @@
 /** The picture of a component, as `orrery draw` gives it, with the states of its actors at the time cursor. */
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { Component, ComponentPart } from '#machines/components'
 import {
   type ComponentBox,
@@ -65,7 +65,7 @@ function createMainBox(props: PictureProps, part: ComponentPart, flow: Statechar
   let shown = shortenAddress(actor.address)
   const request = findServedRequest(trace, box.actor)
   if (request !== undefined) shown += ` (${request})`
-  if (hasEnded) shown += `, which ended at ${formatVirtualTime(trace.getTimeMs(actor.stoppedAt))}`
+  if (hasEnded) shown += `, which ended at ${formatSimulatedTime(trace.getTimeMs(actor.stoppedAt))}`
   return {
     ...box,
     status: [box.status, part.count !== 'one' && `Shown: ${shown}`, pass.remark].filter(Boolean).join(' · '),

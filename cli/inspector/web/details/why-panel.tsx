@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { listChanges } from '#runtime/inspection/changes/changes'
 import type { Explanation } from '#runtime/inspection/changes/types'
 import { explainObject } from '#runtime/inspection/explanations/explain'
@@ -142,7 +142,7 @@ export function WhyPanel(props: WhyPanelProps) {
               aria-current={target === step && change >= 0}
               onClick={() => visit(target, { change: String(change) })}
             >
-              <time>{formatVirtualTime(atMs)}</time>
+              <time>{formatSimulatedTime(atMs)}</time>
               <span class={`wrap cause ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>
                 <Words trace={trace} text={text} isCommand={kind === 'command'} />
               </span>
@@ -191,13 +191,13 @@ const Faults = ({ trace, faults, visit }: FaultsProps) => (
     <h4>Faults</h4>
     {faults.map(({ text, step: target, atMs, endedAtMs }) => (
       <button class="row" onClick={() => visit(target)}>
-        <time>{formatVirtualTime(atMs)}</time>
+        <time>{formatSimulatedTime(atMs)}</time>
         <span class="wrap">
           <Words trace={trace} text={text} />{' '}
           {endedAtMs === undefined ? (
             <span class="bad">in effect</span>
           ) : (
-            <span class="muted">ended at {formatVirtualTime(endedAtMs)}</span>
+            <span class="muted">ended at {formatSimulatedTime(endedAtMs)}</span>
           )}
         </span>
       </button>
@@ -271,7 +271,7 @@ function Messages({ trace, step, last, isOpenAtFirst, onVisit }: MessagesProps) 
       {chain.length === 0 && isOpen && <p class="muted">This happened before the trace started.</p>}
       {messages.map(({ id, label, actor, sender }) => (
         <button key={id} class="row" aria-current={id === step} onClick={() => onVisit(id, actor?.address ?? '')}>
-          <time>{formatVirtualTime(trace.getTimeMs(id))}</time>
+          <time>{formatSimulatedTime(trace.getTimeMs(id))}</time>
           <span class="wrap">
             <Words trace={trace} text={label} />{' '}
             <span class="muted">

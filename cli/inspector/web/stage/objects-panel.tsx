@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
 import { stringify } from 'yaml'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { listFieldChanges } from '#base/collections/field-changes'
 import {
   buildOwnershipTree,
@@ -162,7 +162,7 @@ function ObjectHistory(props: PanelProps & { object: string; revisions: readonly
               aria-current={revision === revisions[index]}
               onClick={() => select({ step: String(revision.step), why: String(revision.step) })}
             >
-              <time>{formatVirtualTime(trace.getTimeMs(revision.step))}</time>
+              <time>{formatSimulatedTime(trace.getTimeMs(revision.step))}</time>
               <span class="clip">{changes.get(revision)?.label ?? 'before the trace'}</span>
               <span class="muted">{changes.get(revision)?.component}</span>
             </button>

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { measureText } from '#runtime/diagrams/text'
 import type { TimeScale } from '#runtime/diagrams/timeline/scale'
 import type { TimelineSegment } from '#runtime/diagrams/timeline/types'
@@ -67,7 +67,7 @@ export function Lane(props: LaneProps) {
           <span
             class="segment"
             data-tone={tone}
-            title={`${state}, from ${formatVirtualTime(startMs)}`}
+            title={`${state}, from ${formatSimulatedTime(startMs)}`}
             style={{ left: `${left}px`, width: `${width}px` }}
           >
             {fitLabel(state, width)}

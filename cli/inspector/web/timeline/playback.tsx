@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { listChanges } from '#runtime/inspection/changes/changes'
 import { listSummaryMarkers } from '#runtime/inspection/pictures/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#runtime/inspection/trace/trace'
@@ -102,7 +102,7 @@ export function Playback({ live, ...props }: FrameProps) {
       </select>
       {live && !isPlaying ? <ClusterSpeed {...live} select={select} /> : <PlaybackSpeed {...{ rate, setRate, unit }} />}
       <b role="timer" title={`Step ${step} of ${last}`}>
-        {formatVirtualTime(trace.getTimeMs(step))}
+        {formatSimulatedTime(trace.getTimeMs(step))}
       </b>
       {live && (
         <button aria-pressed={selection.step === undefined} onClick={() => select({ step: undefined })}>

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { plotTimeSeries } from '#runtime/inspection/pictures/timeline-diagram'
 import { isRecovery } from '#runtime/inspection/trace/outages'
 import { findLastAtMost } from '#runtime/inspection/trace/trace'
@@ -86,7 +86,7 @@ function Events({ trace, step, select }: PanelProps) {
             aria-current={start + i === index}
             onClick={() => select({ step: String(marker.step), object: undefined, why: marker.cause?.toString() })}
           >
-            <time>{formatVirtualTime(trace.getTimeMs(marker.step))}</time>
+            <time>{formatSimulatedTime(trace.getTimeMs(marker.step))}</time>
             <span class={`kind ${isRecovery(marker) ? 'recovery' : marker.kind}`}>{marker.kind}</span>
             <span class="wrap" title={marker.text}>
               <Words trace={trace} text={marker.text.split('\n')[0] ?? ''} isCommand={marker.kind === 'command'} />

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { createTimelineScale, renderPlotSvg, renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
 import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
 import { selectConflict } from '#runtime/inspection/pictures/timeline-diagram'
@@ -129,7 +129,7 @@ function Scrubber({ trace, step, selection, select, config }: FrameProps) {
         aria-valuemin={0}
         aria-valuemax={last}
         aria-valuenow={step}
-        aria-valuetext={formatVirtualTime(trace.getTimeMs(step))}
+        aria-valuetext={formatSimulatedTime(trace.getTimeMs(step))}
         onKeyDown={seekWithKey}
       >
         {axis}

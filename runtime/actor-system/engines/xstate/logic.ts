@@ -13,6 +13,7 @@ import { createEventTypeMatcher, type MachineLogic, type StepEnvironment } from 
 import type { ActorStubs } from '../stub-types.ts'
 import { getStatechart, isMachine } from './actor-kind.ts'
 import { getAddressReference, toActorReferences } from './actor-reference.ts'
+import { withSimulatedGlobals } from './simulated-globals.ts'
 import {
   ChildInput,
   DELAYED_SEND,
@@ -24,7 +25,6 @@ import {
 import { noteAssumption, type StepOrigin, withActorLogic, XStateStep } from './step.ts'
 import { TreeView } from './tree-view.ts'
 import { listDeclaredActors } from './validate.ts'
-import { withVirtualGlobals } from './virtual-globals.ts'
 
 /**
  * Runs a machine that is written with `createActionHelpers` like a built-in one. If the compiler does not accept it, it
@@ -53,14 +53,14 @@ export function createMachineLogic(
   }
 }
 
-/** Gives the virtual clock and seeded randomness to a user's machine that runs like a built-in one. */
-export function addVirtualGlobals(logic: MachineLogic): MachineLogic {
+/** Gives the simulated clock and seeded randomness to a user's machine that runs like a built-in one. */
+export function addSimulatedGlobals(logic: MachineLogic): MachineLogic {
   if (logic.supportsChildren) return logic
   const run = <T>(environment: StepEnvironment | undefined, step: () => T): T => {
     // A compiled snapshot has no count of random numbers, so each delivery gets its own seed.
     const seed = deriveRandom(delivery.seed, environment?.count ?? 0)
     const elapsedMs = environment?.now ?? 0
-    return withVirtualGlobals(
+    return withSimulatedGlobals(
       { owner: delivery.self, clockMs: delivery.at, elapsedMs, seed, drawCount: 0, reads: [] },
       step,
     )

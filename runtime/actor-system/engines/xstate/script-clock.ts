@@ -1,12 +1,12 @@
 /**
  * Decides which clock `Date` and the default scheduler of RxJS follow in a user's code outside machines: in a script, a
- * model's function or a subscriber. See docs/decisions/0074-scripts-have-the-virtual-date.md.
+ * model's function or a subscriber. See docs/decisions/0074-scripts-have-the-simulated-date.md.
  */
 import type { SchedulerLike, Subscription } from 'rxjs'
 // The package root would add 200 modules to every start-up.
 import { asyncScheduler } from 'rxjs/internal/scheduler/async'
 import { isInsideStep } from '#actor-model/with-delivery'
-import { type DateSource, interceptDate, readRealTimeMs } from './virtual-date.ts'
+import { type DateSource, interceptDate, readRealTimeMs } from './simulated-date.ts'
 
 /** The clock of a simulated system. Both of its times are in ms since the Unix epoch. */
 export interface ScriptClock {
@@ -23,12 +23,12 @@ export interface ClockScope {
   readonly stubs: DateSource['stubs']
   /** Whether the subscribers that the code adds or notifies have the real time too. Default false. */
   readonly forcesRealTime?: boolean
-  /** Whether RxJS has the real time even while `Date` is virtual. Default false. */
+  /** Whether RxJS has the real time even while `Date` is simulated. Default false. */
   readonly hasRealTimers?: boolean
   /** Receives the clock of each system that the code creates or forks. */
   onOffer?(clock: ScriptClock): void
   /** Receives each timer that the code sets through the default scheduler. */
-  onTimer?(timer: Subscription, isVirtual: boolean): void
+  onTimer?(timer: Subscription, isSimulated: boolean): void
 }
 
 let synchronousScope: ClockScope | undefined
@@ -73,7 +73,7 @@ const noteRealTimer: RealTimerListener = (name, clock) => clock.noteRealTimer(na
 const ignoreRealTimer: RealTimerListener = () => undefined
 let realTimerListener: RealTimerListener | undefined
 
-/** Calls synchronous `code`, and reports each real timer that it sets while its timers should be virtual. */
+/** Calls synchronous `code`, and reports each real timer that it sets while its timers should be simulated. */
 export function withRealTimerListener<T>(listener: RealTimerListener, code: () => T): T {
   const outer = realTimerListener
   const restorers = outer === undefined ? REAL_TIMERS.map(observeRealTimer) : []
@@ -153,7 +153,7 @@ function interceptClocks(): () => void {
     return timer
   }
   asyncScheduler.now = () => {
-    // The original reads `Date`. With a real timer and a virtual `Date`, `debounceTime` would wait for ever.
+    // The original reads `Date`. With a real timer and a simulated `Date`, `debounceTime` would wait for ever.
     if (findClockScope()?.hasRealTimers) return readRealTimeMs()
     return findScheduler()?.now() ?? now()
   }

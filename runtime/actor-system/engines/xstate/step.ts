@@ -42,6 +42,7 @@ import { refuseAtAnyTime } from '../reentry.ts'
 import { findLogicKind, getStatechart, isMachine } from './actor-kind.ts'
 import { ActorReference, getAddress, type ReferenceResolver, withReferenceResolver } from './actor-reference.ts'
 import { refuseAsyncAction, refuseIfMutation, refuseMissingStub, refuseOverlappingTimer } from './refusals.ts'
+import { isClock, type SimulatedGlobals, withSimulatedGlobals } from './simulated-globals.ts'
 import {
   type ActorIdentity,
   ChildInput,
@@ -54,7 +55,6 @@ import {
 import { assertStubFits, isThenable, StubLogic, USED_STUB_TOPIC } from './stub.ts'
 import type { SteppingMember, TreeView } from './tree-view.ts'
 import { listActorNames } from './validate.ts'
-import { isClock, type VirtualGlobals, withVirtualGlobals } from './virtual-globals.ts'
 
 /** The topic of the notes that say which actors depend on the clock or on randomness. */
 export const READ_GLOBAL_TOPIC = 'read-global'
@@ -91,7 +91,7 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
   private readonly tree: TreeView
   private readonly register: RegisterMachine
   private readonly scope: AnyActorScope
-  private readonly globals: VirtualGlobals
+  private readonly globals: SimulatedGlobals
   private readonly effects: Effect[] = []
   private readonly emitted: EventObject[] = []
   private readonly transitions: object[] = []
@@ -188,7 +188,7 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
   /** Runs the user's code. An exception gives a child the status `error`, and crashes the process of a root. */
   private run(code: () => void): void {
     try {
-      withVirtualGlobals(this.globals, () => withReferenceResolver(this, code))
+      withSimulatedGlobals(this.globals, () => withReferenceResolver(this, code))
     } catch (error) {
       const empty = this.identity.logic === undefined ? { value: {}, children: {} } : {}
       this.xstate = { ...empty, ...this.xstate, status: 'error', error } as AnyMachineSnapshot

@@ -7,7 +7,7 @@ import { parseOptions } from '#actor-model/options/parse'
 import { closedObject, expecting, functionSchema, listOf, mapOf, wholeNumber } from '#actor-model/options/schema'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ActorSystem } from '../../actor-system.ts'
-import { withVirtualDate } from '../../engines/xstate/virtual-date.ts'
+import { withSimulatedDate } from '../../engines/xstate/simulated-date.ts'
 import { withCheck } from '../../handles/current-check.ts'
 import { freezeContexts } from '../../handles/freeze.ts'
 import {
@@ -212,7 +212,7 @@ export class StateSpaceSearch {
     try {
       for (const [property, holds] of Object.entries(this.options[option])) {
         const progress = describeProgress(this.simulation.system)
-        const reason = withVirtualDate(readDate, () => findFailureReason(() => holds(this.simulation)))
+        const reason = withSimulatedDate(readDate, () => findFailureReason(() => holds(this.simulation)))
         if (describeProgress(this.simulation.system) !== progress)
           throw new UsageError(
             `exploreStateSpace: "${property}" changed the simulation, but a property may only read it`,

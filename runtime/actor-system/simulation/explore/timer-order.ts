@@ -1,4 +1,4 @@
-/** Finds the step of a counterexample in which a timer fires before one that virtual time would fire first. */
+/** Finds the step of a counterexample in which a timer fires before one that simulated time would fire first. */
 
 import { formatElapsedTime } from '#actor-model/options/duration'
 import type { ActorSystem } from '../../actor-system.ts'
@@ -11,7 +11,7 @@ export interface TimerRace {
   readonly winner: EventQueueItem
   /** Includes the winner. */
   readonly pending: readonly EventQueueItem[]
-  /** The pending timers of paused processes, which are late in virtual time too. */
+  /** The pending timers of paused processes, which are late in simulated time too. */
   readonly held: readonly EventQueueItem[]
 }
 
@@ -36,7 +36,7 @@ const listTimers = (choices: readonly ExplorationChoice[]): EventQueueItem[] =>
  * so this follows the time that the path would take if only its timers took any.
  *
  * @param races One entry for each step of the path.
- * @param startMs The virtual time at which the search began.
+ * @param startMs The simulated time at which the search began.
  */
 export function describeReorderedTimers(races: readonly (TimerRace | undefined)[], startMs: number): string[] {
   const deadlinesBySeq = new Map<number, number>()

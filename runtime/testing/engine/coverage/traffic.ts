@@ -4,7 +4,7 @@
  */
 
 import type { Address } from '#actor-model/contract'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { getRequestedHost } from '#machines/container/network/request-names'
 import type { TrafficContext } from '#machines/container/network/traffic'
@@ -69,14 +69,14 @@ function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): 
         id: `timing-gap:${getRequestedHost(request)}`,
         property,
         object,
-        message: `The ${property} sent no request for ${formatVirtualTime(gapMs)} in all, because ${object} had no running pod.`,
+        message: `The ${property} sent no request for ${formatSimulatedTime(gapMs)} in all, because ${object} had no running pod.`,
         why: "The requests are sent from that workload's pods, so an outage during the pause would not show as failed requests.",
         fix: 'set `from` to a workload that keeps running, or omit `from`.',
       },
     }
   }
   const advice = 'Stop the traffic before its sender ends, or send it from a workload that keeps running.'
-  const reason = `after ${formatVirtualTime(senderLostAtMs)}, because ${object} has had no running pod since. ${advice}`
+  const reason = `after ${formatSimulatedTime(senderLostAtMs)}, because ${object} has had no running pod since. ${advice}`
   return { id: `${property} from ${object}: end`, problem: describe(reason) }
 }
 

@@ -4,7 +4,7 @@
  * rest. See docs/decisions/0087-fewer-silent-passes.md.
  */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { IdleTime } from '#runtime/actor-system/time/idle'
 import type { ClusterClock } from '#runtime/cluster/time/clock'
 import type { Condition } from './condition.ts'
@@ -22,7 +22,7 @@ export class ClockSampler {
   private readonly listClockReaders: () => readonly Condition[]
   private readonly startMs: number
   private seenSkippedMs: number
-  /** The virtual time by which every heartbeat has come again after the last skip. */
+  /** The simulated time by which every heartbeat has come again after the last skip. */
   private freshAtMs = 0
   private readonly lastTrueMs = new Map<Condition, number>()
   /** The conditions that are false, but perhaps only because of a skip. */
@@ -38,7 +38,7 @@ export class ClockSampler {
     this.seenSkippedMs = idle.skippedMs
   }
 
-  /** Returns the virtual time up to which idle time may be skipped, if the next timer is due at `timerMs`. */
+  /** Returns the simulated time up to which idle time may be skipped, if the next timer is due at `timerMs`. */
   readonly limitSkip = (timerMs: number): number => {
     const conditions = this.listClockReaders()
     if (conditions.length === 0) return timerMs
@@ -81,7 +81,7 @@ export class ClockSampler {
     const lastTrueMs = this.lastTrueMs.get(condition) ?? this.startMs
     if (!condition.readsClock || this.clock.now - lastTrueMs <= EVALUATION_GAP_MS) return []
     return [
-      `The condition reads the clock, and was last true at ${formatVirtualTime(lastTrueMs)}. The cluster was idle after that, so the simulator skipped ahead without checking the condition. To find when it turned false, set "lookAhead" to a duration that reaches the failure.`,
+      `The condition reads the clock, and was last true at ${formatSimulatedTime(lastTrueMs)}. The cluster was idle after that, so the simulator skipped ahead without checking the condition. To find when it turned false, set "lookAhead" to a duration that reaches the failure.`,
     ]
   }
 }

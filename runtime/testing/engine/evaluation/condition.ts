@@ -4,7 +4,7 @@
  * has a `mirror`: a local copy of its objects, kept current by watches.
  */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ResourceInfo } from '#api/schema/schema'
 import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
@@ -118,7 +118,7 @@ export class Condition extends Reads {
     if (this.isViolatedByOneResource(cluster, mirror)) return
     const freshResult = mirror.withFreshLists(() => withoutReportingReads(() => this.predicate(cluster)))
     if (this.isViolatedBy(freshResult)) return
-    const remark = `false at ${formatVirtualTime(cluster.now)}, but a fresh list did not confirm that. The watches of ${resources.join(', ')} are not ordered, so that state may never have existed. A condition that reads one kind is exact: for example, use pods({ labelSelector }) in place of a summary's pods`
+    const remark = `false at ${formatSimulatedTime(cluster.now)}, but a fresh list did not confirm that. The watches of ${resources.join(', ')} are not ordered, so that state may never have existed. A condition that reads one kind is exact: for example, use pods({ labelSelector }) in place of a summary's pods`
     throw new RunEndedError('inconclusive', { ...this.describe(remark), details: this.describeReads() })
   }
 
@@ -182,7 +182,7 @@ export function throwIfViolated(
   const suffix = result === undefined ? ': the condition became undefined' : ''
   const thrown = failedAssertion === undefined ? [] : [describeFailedAssertion(failedAssertion)]
   const error = new RunEndedError('failed', {
-    ...condition.describe(`violated at ${formatVirtualTime(nowMs)}${suffix}`),
+    ...condition.describe(`violated at ${formatSimulatedTime(nowMs)}${suffix}`),
     details: [
       ...thrown,
       ...condition.describeFailure(),

@@ -18,7 +18,7 @@ export class ConditionObserver {
   private isObservable = true
   private lacksData = false
   private seenSkippedMs: number
-  /** The virtual time by which every heartbeat has come again after the last skip of idle time. */
+  /** The simulated time by which every heartbeat has come again after the last skip of idle time. */
   private heartbeatsFreshAtMs = 0
 
   constructor(run: ConditionObserver['run'], { name, predicate }: { name: string; predicate: ClusterPredicate }) {

@@ -7,14 +7,14 @@
  * has no start time, and starts at a certain request or timer. A fault has fired once it has affected something.
  */
 
-import { formatVirtualTime, toMilliseconds } from '#actor-model/options/duration'
+import { formatSimulatedTime, toMilliseconds } from '#actor-model/options/duration'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { addLabel } from '#runtime/cluster-state/queries/read-log'
 import { type Fault, getAnyTrigger } from '#runtime/faults/kinds'
 import { getClusterObservers } from '#runtime/faults/observers'
 import { type FaultHandle, type FaultState, getStartMs, hasTakenEffect, nameChosenPods } from '#runtime/faults/schedule'
 
-/** An action of the script, for which faults are generated. Times are virtual milliseconds since power-on. */
+/** An action of the script, for which faults are generated. Times are simulated milliseconds since power-on. */
 interface ScriptAction {
   /** Counts from 1. The start of the script is 0. */
   readonly nth: number
@@ -27,7 +27,7 @@ interface ScriptAction {
 /** Generates the faults of an action that is about to run. */
 export type FaultGenerator = (cluster: Cluster, action: ScriptAction) => readonly Fault[]
 
-/** A span of virtual time in which a fault can affect the result of an `always` or `eventually` condition. */
+/** A span of simulated time in which a fault can affect the result of an `always` or `eventually` condition. */
 export interface TestedPeriod {
   readonly fromMs: number
   toMs: number
@@ -108,7 +108,7 @@ export class GeneratedFaults {
     const recent = this.handles.findLast((handle) => hasTakenEffect(handle) && getEndMs(handle) >= sinceMs)
     if (recent === undefined) return []
     const agoMs = now - getEndMs(recent)
-    const timing = agoMs < 0 ? 'was still active' : `acted until ${formatVirtualTime(agoMs)} before this failure`
+    const timing = agoMs < 0 ? 'was still active' : `acted until ${formatSimulatedTime(agoMs)} before this failure`
     return addLabel('Timing', [
       `An injected ${recent.fault.kind} fault ${timing}. Neither run() nor a timeout of your own waits for recovery. If the result may come later, use eventually.`,
     ])

@@ -10,13 +10,13 @@ const MAX_STEPS_WITH_FAULTS = 3_000
 
 /** How much of the budget a look-ahead has used. */
 export interface BudgetUsage {
-  readonly virtualMs: number
+  readonly simulatedMs: number
   readonly steps: number
 }
 
 export interface BudgetOptions {
   /**
-   * How far to go in virtual time, however many steps that takes. Default: to the last timer, for at most 24 hours and
+   * How far to go in simulated time, however many steps that takes. Default: to the last timer, for at most 24 hours and
    * within a budget of steps.
    */
   readonly limit?: Duration | undefined
@@ -26,7 +26,7 @@ export interface BudgetOptions {
   readonly maxSteps?: number
 }
 
-/** Returns the total number of steps that a look-ahead may have taken when it has covered `elapsedMs` of virtual time. */
+/** Returns the total number of steps that a look-ahead may have taken when it has covered `elapsedMs` of simulated time. */
 export function getMaxSteps(elapsedMs: number, { limit, hasGeneratedFaults, maxSteps }: BudgetOptions): number {
   // A check that can only warn sets its own limit, because the full budget would slow down every passing test.
   if (maxSteps !== undefined) return maxSteps

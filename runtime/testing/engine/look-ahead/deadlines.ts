@@ -2,7 +2,7 @@
  * Completes a look-ahead for the `always` conditions that read the clock. The deadline in such a condition is no timer,
  * so `Date.now() < expiry` would pass as soon as no timer is left. See docs/decisions/0087-fewer-silent-passes.md.
  */
-import { formatVirtualTime, toMilliseconds } from '#actor-model/options/duration'
+import { formatSimulatedTime, toMilliseconds } from '#actor-model/options/duration'
 import type { RunContext } from '../run-context.ts'
 import type { LookAheadResult } from '../verdict.ts'
 import { DEFAULT_LIMIT, lookAhead } from './look-ahead.ts'
@@ -13,7 +13,7 @@ const MAX_STEPS = 15_000
 /**
  * If only time can pass until the default limit, goes on to that limit.
  *
- * @param startMs The virtual time at which the look-ahead began.
+ * @param startMs The simulated time at which the look-ahead began.
  * @param result How far the pending timers have led.
  * @throws {RunEndedError} When a condition is violated on the way.
  */
@@ -32,7 +32,7 @@ export function checkDeadlines(run: RunContext, startMs: number, result: LookAhe
         id: 'short-look-ahead',
         property: name,
         object,
-        message: `${title} reads the clock, but was checked only until ${formatVirtualTime(endMs)} of simulated time.`,
+        message: `${title} reads the clock, but was checked only until ${formatSimulatedTime(endMs)} of simulated time.`,
         why: 'After your test ends, the simulator keeps running to catch late failures. It reached its default limit on simulation work, so a later deadline would be missed.',
         fix: "set how long to keep running, such as lookAhead: '24h' (--look-ahead 24h). The work limit then does not apply.",
       })

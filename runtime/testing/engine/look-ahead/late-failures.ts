@@ -1,6 +1,6 @@
 /** Finds workloads that become ready but fail later, when the look-ahead advances time to the pending timers. */
 
-import { type Duration, formatVirtualTime } from '#actor-model/options/duration'
+import { type Duration, formatSimulatedTime } from '#actor-model/options/duration'
 import type { Event, Pod } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { listWorkloads } from '#runtime/cluster/waits/readiness'
@@ -92,7 +92,7 @@ function describeCleanExit({ now }: Cluster, { id }: Workload, description: stri
     property: 'late exit',
     object: id,
     atMs: now,
-    message: `${id}: ${description} at ${formatVirtualTime(now)}, and is restarted.`,
+    message: `${id}: ${description} at ${formatSimulatedTime(now)}, and is restarted.`,
     why: 'Kubernetes restarts such a container even after exit code 0, and the pod is not ready meanwhile.',
     fix: 'give the container a command that does not end, such as "sleep infinity", or run it as a Job.',
   }
@@ -109,7 +109,7 @@ export function describeLateFailure(
   kind: DiagnosticInput['kind'],
   remedy: string,
 ): string[] {
-  const timing = `The failure happened after your test had ended, ${formatVirtualTime(cluster.now - startMs)} into the look-ahead, in which the simulator keeps running to catch late failures.`
+  const timing = `The failure happened after your test had ended, ${formatSimulatedTime(cluster.now - startMs)} into the look-ahead, in which the simulator keeps running to catch late failures.`
   if (kind !== 'always') return [timing]
   const advice = `If the condition need not stay true that long, ${remedy}.`
   return [`${timing} ${advice}`, ...describeEndedSleep(cluster)]

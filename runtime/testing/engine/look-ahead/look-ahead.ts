@@ -34,7 +34,7 @@ export interface LookAheadOptions extends BudgetOptions {
   readonly follows?: (timer: PendingTimer) => boolean
   /** Is called after each step, and ends the look-ahead by returning true. */
   readonly isDone?: () => boolean
-  /** Returns the virtual time up to which idle time may be skipped. Default: its argument, the time of the next timer. */
+  /** Returns the simulated time up to which idle time may be skipped. Default: its argument, the time of the next timer. */
   readonly limitSkip?: ((timerMs: number) => number) | undefined
 }
 
@@ -62,7 +62,7 @@ export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): Loo
   const wasExpected = ({ dueMs }: Timer): boolean => dueTimesAtStart.has(dueMs) && dueMs <= startMs + limitMs
   // Few look-aheads last until a nightly CronJob runs, so that is reported as an assumption, and not as a missed timer.
   const missedTimer = timers.findLast((each) => wasExpected(each) && !isCronJobTimer(cluster, each))
-  const elapsedMs = cluster.now - startMs + (options.earlierUsage?.virtualMs ?? 0)
+  const elapsedMs = cluster.now - startMs + (options.earlierUsage?.simulatedMs ?? 0)
   const isShort = isCutShort({ isOutOfSteps, elapsedMs, hasMissedTimer: missedTimer !== undefined })
   const missed = isShort && missedTimer !== undefined && { missed: describe(missedTimer) }
   const assumptions = timers.some((each) => isCronJobTimer(cluster, each)) ? listUnrunCronJobs(cluster) : []
@@ -133,12 +133,12 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
 
 /** Returns a function that tells whether a look-ahead that begins now has used up its steps. */
 function startBudget({ system, clock }: Cluster, options: LookAheadOptions): () => boolean {
-  const { earlierUsage = { virtualMs: 0, steps: 0 } } = options
+  const { earlierUsage = { simulatedMs: 0, steps: 0 } } = options
   const startMs = clock.now
   const startSteps = system.internals.steps - earlierUsage.steps
   const startFiredCount = system.observerTimers.firedCount
   return () => {
-    const elapsedMs = earlierUsage.virtualMs + clock.now - startMs
+    const elapsedMs = earlierUsage.simulatedMs + clock.now - startMs
     const rxjsSteps = countRxjsSteps(elapsedMs, system.observerTimers.firedCount - startFiredCount)
     return system.internals.steps - startSteps + rxjsSteps >= getMaxSteps(elapsedMs, options)
   }

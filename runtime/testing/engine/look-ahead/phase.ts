@@ -10,7 +10,7 @@ import { canLookAhead, type LookAheadOptions, lookAhead } from './look-ahead.ts'
 import { type LookAheadPlan, planLookAhead } from './plan.ts'
 
 export class LookAheadPhase {
-  /** The virtual time at which the phase began to advance time. Undefined before that, and if it advances none. */
+  /** The simulated time at which the phase began to advance time. Undefined before that, and if it advances none. */
   startMs: number | undefined
   private readonly run: RunContext
   private earlierUsage: BudgetUsage | undefined
@@ -29,7 +29,7 @@ export class LookAheadPhase {
     const startMs = internals.now
     const startSteps = internals.steps
     lookAhead(cluster, options)
-    this.earlierUsage = { virtualMs: internals.now - startMs, steps: internals.steps - startSteps }
+    this.earlierUsage = { simulatedMs: internals.now - startMs, steps: internals.steps - startSteps }
   }
 
   /**

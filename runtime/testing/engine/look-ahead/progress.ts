@@ -1,6 +1,6 @@
 /** Lets Node.js show the progress of a long look-ahead. The engine itself has no wall clock, and prints nothing. */
 
-/** Receives the virtual time that a look-ahead has covered and its limit, in milliseconds. It starts with 0. */
+/** Receives the simulated time that a look-ahead has covered and its limit, in milliseconds. It starts with 0. */
 type ProgressListener = (elapsedMs: number, limitMs: number) => void
 
 let listener: ProgressListener | undefined

@@ -92,7 +92,7 @@ const CHILD_END_EVENT = /^xstate\.(done|error)\.actor\./
 
 /**
  * Ends a run in which the end of each child starts the next, as in a retry without a pause. Such a loop costs about as
- * much real time as virtual time. It might have ended, so there is no verdict.
+ * much real time as simulated time. It might have ended, so there is no verdict.
  */
 class ChainLimiter {
   private readonly children = new Map<Address, { readonly position: number; readonly startedAtMs: number }>()

@@ -1,6 +1,6 @@
 /** Reports, at the end of a run, the conditions that have passed vacuously: they did not fail, but prove nothing. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { describeLastAttempt } from '#runtime/cluster-state/condition'
 import { type Condition, NEVER_TRUE_REMARK } from '../evaluation/condition.ts'
 import type { RunContext } from '../run-context.ts'
@@ -80,7 +80,7 @@ function warnOfLostData(run: RunContext, noDataSinceMs: ReadonlyMap<Condition, n
     if (!condition.wasTrue) continue
     run.warn(
       condition.createWarning('no-data', {
-        finding: `had no requests to look at from the command or fault at ${formatVirtualTime(atMs)} on`,
+        finding: `had no requests to look at from the command or fault at ${formatSimulatedTime(atMs)} on`,
         why: 'The condition is skipped while requests.last(…) is empty, so it checked nothing after that time.',
         fix: 'keep the traffic running, or end the condition earlier by calling stop() on the result of always().',
       }),

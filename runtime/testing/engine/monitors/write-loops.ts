@@ -1,7 +1,7 @@
 /**
  * Ends a run in which the user's actors or controllers keep answering each other's writes, as when each restores its own
  * value of a field. The monitors of a single actor or controller take the other's write for news from outside, and such
- * a loop costs more real time than virtual time. It might have ended, so there is no verdict.
+ * a loop costs more real time than simulated time. It might have ended, so there is no verdict.
  */
 
 import type { Address } from '#actor-model/contract'

@@ -4,7 +4,7 @@ import type { RunContext } from '../run-context.ts'
 import { type Action, type ActionKind, type CheckCounts, isActionUnchecked, mayHaveEffect } from './actions.ts'
 
 export class ActionLog {
-  /** The virtual time of the first action, if any. */
+  /** The simulated time of the first action, if any. */
   firstActionMs: number | undefined
   lastActionMs = -Infinity
   /** How many calls of `runUntil` came before the last action. */

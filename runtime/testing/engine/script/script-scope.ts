@@ -4,7 +4,7 @@ import { type ClockScope, withScriptClock } from '#runtime/actor-system/engines/
 import type { Cluster } from '#runtime/cluster/cluster'
 
 /**
- * Returns a function that calls a part of a test. Meanwhile `Date` and RxJS have the cluster's virtual clock, unless the
+ * Returns a function that calls a part of a test. Meanwhile `Date` and RxJS have the cluster's simulated clock, unless the
  * cluster is real or has an external operator. A call that the simulator forbids ends the run, even if the test catches
  * the error.
  */

@@ -4,7 +4,7 @@
  *
  * - The cluster's observers call `update` after each change. `clock.scheduleObservation` asks for such a call at a
  *   given time, because the clock would otherwise skip that time if the cluster is idle.
- * - A condition "takes time" if it advances the virtual clock, as one that sends a request does. It is polled.
+ * - A condition "takes time" if it advances the simulated clock, as one that sends a request does. It is polled.
  * - `StatusFreshness` tells whether the control plane can still update statuses. While etcd is down, a Deployment stays
  *   "available" whatever happens to its pods.
  * - A generated fault is one that a search has injected. Only a real cluster has a `mirror` of its objects.
@@ -37,11 +37,11 @@ export interface EventuallyDefinition {
   readonly onAttempt?: (isTrue: boolean) => void
   /** While this returns true, the condition counts as true, and is not called. @internal */
   readonly isWaived?: () => boolean
-  /** The virtual time of the action whose effect the condition checks. @internal */
+  /** The simulated time of the action whose effect the condition checks. @internal */
   readonly actionMs?: number | undefined
   readonly wait: ResolvedWait
   readonly explain?: ExplainFailure | undefined
-  /** The virtual time from which the condition is expected to turn false. Its stability window ends there. */
+  /** The simulated time from which the condition is expected to turn false. Its stability window ends there. */
   readonly stableUntilMs?: number
   /** Returns the error to throw in place of the failure for an expired timeout. @internal */
   readonly replaceFailure?: (error: RunEndedError) => RunEndedError
@@ -72,7 +72,7 @@ export class EventuallyCondition {
   readonly condition: Condition
   /** Whether the condition became true before its timeout, so that the test script may continue. */
   isReached = false
-  /** Whether evaluating the condition advances virtual time, for example because it calls `logs` or `request`. */
+  /** Whether evaluating the condition advances simulated time, for example because it calls `logs` or `request`. */
   advancesTime = false
   /** Whether the first call of the condition has returned true, so that the script did not have to wait. */
   wasTrueAtFirst = false
@@ -341,7 +341,7 @@ export class EventuallyCondition {
     return false
   }
 
-  /** Calls the predicate once, and notes whether the call has taken virtual time, and whether the first call was true. */
+  /** Calls the predicate once, and notes whether the call has taken simulated time, and whether the first call was true. */
   private attempt(cluster: Cluster): Attempt {
     const { predicate, isWaived, onAttempt } = this.definition
     const { now } = cluster.clock

@@ -5,7 +5,7 @@
  */
 
 import type { Address } from '#actor-model/contract'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { getRequestedHost } from '#machines/container/network/request-names'
 import type { TrafficContext } from '#machines/container/network/traffic'
 import type { ApiObject } from '#protocol/objects'
@@ -55,7 +55,7 @@ export function warnOfEarlyAssertion(
       id: 'early-assertion',
       property: 'early assertion',
       atMs,
-      message: `The last assertion may have come too early: ${changed.label} was still ${changed.value}, and became ${changed.read()} after another ${formatVirtualTime(fork.now - atMs)}.`,
+      message: `The last assertion may have come too early: ${changed.label} was still ${changed.value}, and became ${changed.read()} after another ${formatSimulatedTime(fork.now - atMs)}.`,
       why: 'An assertion checks one instant. It saw the value from before your last command or fault, which had not taken effect yet.',
       fix: 'use eventually(…) to wait for the new value, or always(…) to require that the old value stays.',
     })

@@ -4,7 +4,7 @@
  * cluster, so advancing it does not change the run.
  */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Event, Pod } from '#protocol/objects'
 import type { PendingTimer } from '#runtime/actor-system/actor-system'
@@ -99,7 +99,7 @@ class LateCrashMonitor {
       object,
       atMs: now,
       details,
-      message: `${object}: ${crash.description} at ${formatVirtualTime(now)}, after your test had ended.`,
+      message: `${object}: ${crash.description} at ${formatSimulatedTime(now)}, after your test had ended.`,
       why: 'The simulator kept running to catch late failures. No condition of the test noticed this crash.',
       fix: `find out why the container crashes. To make such a crash fail the test, add ${FAIL_ON_RESTART}.`,
     }

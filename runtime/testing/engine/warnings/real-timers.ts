@@ -1,4 +1,4 @@
-/** Warns of a real timer in a scenario, a subscriber or a model's synchronous function. It cannot fire in virtual time. */
+/** Warns of a real timer in a scenario, a subscriber or a model's synchronous function. It cannot fire in simulated time. */
 import type { Monitor, RunContext } from '../run-context.ts'
 
 export function monitorRealTimers({ cluster, names, diagnostics }: RunContext): Monitor {

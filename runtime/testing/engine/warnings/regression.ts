@@ -1,6 +1,6 @@
 /** Detects a regression: an `eventually` condition that passed, but that a later write made false again. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { MvccKeyChange } from '#machines/control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
@@ -45,7 +45,7 @@ export class RegressionMonitor {
     const writes = cluster.reader.listChangesAfter(revision)
     if (writes.length === 0) return
     if (this.observer.observe() !== false) this.cause = undefined
-    else this.cause ??= `since ${formatVirtualTime(cluster.now)}, when ${writes.map(describeWrite).join(', ')}`
+    else this.cause ??= `since ${formatSimulatedTime(cluster.now)}, when ${writes.map(describeWrite).join(', ')}`
     if (isLookingAhead) this.lateCause ??= this.cause
   }
 

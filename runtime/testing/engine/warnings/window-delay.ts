@@ -5,7 +5,7 @@
  */
 
 import type { Address } from '#actor-model/contract'
-import { formatRoundedDuration, formatVirtualTime } from '#actor-model/options/duration'
+import { formatRoundedDuration, formatSimulatedTime } from '#actor-model/options/duration'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
 import { getRequestedHost } from '#machines/container/network/request-names'
@@ -229,7 +229,7 @@ export class WindowDelay {
     const calls = [...this.windowStarts.keys()].map(({ condition }) => `eventually("${condition.name}")`)
     const target = calls.length === 1 ? 'that call' : 'each of those calls'
     return {
-      message: `${CALL_NAMES[this.call]} after ${calls.join(' and ')} ran ${formatRoundedDuration(now - this.startMs)} later than you may expect, at ${formatVirtualTime(now)}.`,
+      message: `${CALL_NAMES[this.call]} after ${calls.join(' and ')} ran ${formatRoundedDuration(now - this.startMs)} later than you may expect, at ${formatSimulatedTime(now)}.`,
       why: `eventually() first checks that its condition stays true, and your next change waits for that check. During the wait, ${change}.`,
       fix: `if the wait is fine, ${advice}. To act without waiting, add { stableFor: 0 } to ${target}, and make sure that the condition is true only at the moment you want.`,
     }

@@ -1,6 +1,6 @@
 /**
  * Gives the functions of a model the time of their path's system, also after an `await`.
- * See docs/decisions/0074-scripts-have-the-virtual-date.md.
+ * See docs/decisions/0074-scripts-have-the-simulated-date.md.
  */
 /* oxlint-disable no-restricted-globals -- Real time only ends a loop that would otherwise hang. */
 import type { Subscription } from 'rxjs'
@@ -34,7 +34,7 @@ const MIN_POLLS = 10
 
 const describePolling = (timeoutMs: number): string =>
   `a function of the model has read the same Date for over ${timeoutMs} ms of real time. Date shows simulated time, which stands still meanwhile. Advance it with run(), measure real time with performance.now(), or give testModel a longer timeoutMs.`
-const VIRTUAL_TIMER_MESSAGE =
+const SIMULATED_TIMER_MESSAGE =
   'a function of the model set an RxJS timer in simulated time and returned a promise, but simulated time stands still while a promise is awaited. To wait in real time, declare the function async.'
 const REAL_TIMER_MESSAGE =
   'simulated time advanced while an RxJS timer waited in real time, because an async function of the model had set it. Pass the rxjsScheduler of the cluster or simulation to the operator, or subscribe in a function that is not async.'
@@ -64,7 +64,7 @@ class PendingCall {
   private firstReadMs = 0
   private readCount = 0
 
-  /** Ends the call if it has kept reading the same virtual time for more than `timeoutMs` of real time. */
+  /** Ends the call if it has kept reading the same simulated time for more than `timeoutMs` of real time. */
   noteRead(dateMs: number, timeoutMs: number): void {
     const realMs = readStopwatchMs()
     if (dateMs !== this.dateMs) {
@@ -95,7 +95,7 @@ export class PathClock implements ClockScope {
   private findSystemClock: ClockScope['findClock'] | undefined
   private isSettingUp = true
   private hasUnknownRead = false
-  /** For each real timer of RxJS, tells whether virtual time has advanced while it was pending. */
+  /** For each real timer of RxJS, tells whether simulated time has advanced while it was pending. */
   private readonly realTimers = new Map<Subscription, () => boolean>()
   private pendingCall: PendingCall | undefined
   private release: (() => void) | undefined
@@ -125,8 +125,8 @@ export class PathClock implements ClockScope {
     this.release ??= holdClocks()
   }
 
-  readonly onTimer = (timer: Subscription, isVirtual: boolean): void => {
-    if (isVirtual) return void this.pendingCall?.timers.push(timer)
+  readonly onTimer = (timer: Subscription, isSimulated: boolean): void => {
+    if (isSimulated) return void this.pendingCall?.timers.push(timer)
     const scheduler = this.findClock()?.scheduler
     if (scheduler === undefined) return
     const startMs = scheduler.now()
@@ -190,7 +190,7 @@ export class PathClock implements ClockScope {
     this.pendingCall = call
     return new Promise((resolve, reject) => {
       call.reject = reject
-      if (call.timers.some(({ closed }) => !closed)) reject(new UsageError(VIRTUAL_TIMER_MESSAGE))
+      if (call.timers.some(({ closed }) => !closed)) reject(new UsageError(SIMULATED_TIMER_MESSAGE))
       promise.then(resolve, reject)
     }).finally(() => {
       this.hasUnknownRead ||= unknownReadCount > earlierUnknownReads

@@ -1,4 +1,4 @@
-/** Decides which clock the functions of a model have. See docs/decisions/0074-scripts-have-the-virtual-date.md. */
+/** Decides which clock the functions of a model have. See docs/decisions/0074-scripts-have-the-simulated-date.md. */
 
 import { findScriptClock } from '#runtime/actor-system/drivers/rxjs-scheduler'
 import { withRefusalListener } from '#runtime/actor-system/engines/reentry'

@@ -2,7 +2,7 @@
  * Watches the conditions of a model's states where they are not required, so that a lapse can cause a warning. A watch
  * only reads: the run and its verdict are the same without it.
  */
-import { formatRoundedDuration, formatVirtualTime } from '#actor-model/options/duration'
+import { formatRoundedDuration, formatSimulatedTime } from '#actor-model/options/duration'
 import { ConditionObserver } from '../../engine/evaluation/observer.ts'
 import type { TestRun } from '../../engine/run.ts'
 import type { EventuallyRequest } from '../../engine/run-conditions.ts'
@@ -81,7 +81,7 @@ export class StepWatch {
     const { event } = getLastStep(path)
     for (const { name, first, durationMs, dependsOnSnapshot } of this.watches) {
       if (first === undefined || dependsOnSnapshot || !keptStates.includes(name)) continue
-      const message = `The condition of the state "${name}" was false for ${formatRoundedDuration(durationMs)} during the event "${event.type}", from ${formatVirtualTime(first.atMs)}.`
+      const message = `The condition of the state "${name}" was false for ${formatRoundedDuration(durationMs)} during the event "${event.type}", from ${formatSimulatedTime(first.atMs)}.`
       const details = [`Path: ${formatPath(path)}`, ...first.reads]
       const alternative = isTargetless
         ? ` If the interruption is intended, make "${name}" itself the target of the transition.`

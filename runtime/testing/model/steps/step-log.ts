@@ -14,14 +14,14 @@ export interface LoggedStep {
   readonly status?: 'passed' | 'missed' | 'overlapped' | 'refused'
   /** Set if the step claims a change, by its action or by a timer, and no condition has shown one. */
   readonly unseen?: 'action' | 'timer'
-  /** The virtual time at which the action returned. */
+  /** The simulated time at which the action returned. */
   readonly actedAtMs?: number | undefined
-  /** The virtual time at which the step was complete. */
+  /** The simulated time at which the step was complete. */
   readonly endedAtMs?: number | undefined
   readonly start?: RecordingPosition | undefined
   /** Absent if the step has ended the run. */
   readonly end?: RecordingPosition | undefined
-  /** The virtual time since which all conditions of the state have been true. */
+  /** The simulated time since which all conditions of the state have been true. */
   readonly reachedAtMs?: number | undefined
 }
 

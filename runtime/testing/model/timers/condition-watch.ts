@@ -1,6 +1,6 @@
 /** Observes one condition of a model during a step. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { POLL_ALLOWANCE_MS } from '#runtime/cluster/waits/poll-timer'
 import { describeUnmetCondition } from '#runtime/cluster/waits/readiness'
 import { resolveWait } from '#runtime/cluster/waits/waiting'
@@ -81,7 +81,7 @@ export class ConditionWatch {
     this.unevaluatedSinceMs = undefined
     if (!this.isTrue && now >= this.deadlineMs && this.overdue === undefined) {
       const { details, ...cause } = describeUnmetCondition(this.run.cluster, condition)
-      this.overdue = { ...cause, details: [`At ${formatVirtualTime(now)}, when it was due:`, ...details] }
+      this.overdue = { ...cause, details: [`At ${formatSimulatedTime(now)}, when it was due:`, ...details] }
     }
     // As for an `always`, the write that ended the state explains it, so the objects that were read are left out.
     if (wasTrue && !isTrue)

@@ -1,4 +1,4 @@
-/** Tests what the `after` transitions of a model claim against the virtual clock. See docs/reference/models.md#timers. */
+/** Tests what the `after` transitions of a model claim against the simulated clock. See docs/reference/models.md#timers. */
 
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { toMilliseconds } from '#actor-model/options/duration'

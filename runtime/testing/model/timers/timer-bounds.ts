@@ -10,7 +10,7 @@ import {
   type Duration,
   formatElapsedTime,
   formatRoundedDuration,
-  formatVirtualTime,
+  formatSimulatedTime,
   toMilliseconds,
 } from '#actor-model/options/duration'
 import { RunEndedError } from '../../engine/errors.ts'
@@ -72,7 +72,7 @@ export function limitWindow(timers: readonly Timer[]): Partial<EventuallyRequest
 }
 
 export const describeTime = (atMs: number, startMs: number): string =>
-  `after ${formatRoundedDuration(atMs - startMs)}, at ${formatVirtualTime(atMs)}`
+  `after ${formatRoundedDuration(atMs - startMs)}, at ${formatSimulatedTime(atMs)}`
 
 /** Returns the failure of a system that has missed a bound. `observation` says what the system has done. */
 export function createTimerError(

@@ -73,7 +73,7 @@ export interface FaultCoverage extends Coverage {
 export interface WriteFindings {
   /** The faults that can be added to this run, including faults at the writes made while recovering. */
   readonly nextFaults: readonly Fault[]
-  /** The virtual time at which the run's first fault started. */
+  /** The simulated time at which the run's first fault started. */
   readonly firstFaultAtMs: number
   /** The indexes of the `accepted` entries that matched in this run. */
   readonly accepted?: readonly number[]

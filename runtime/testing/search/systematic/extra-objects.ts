@@ -10,7 +10,7 @@ const MAX_REACTION_TIME_MS = 500
 const MAX_JITTER_FACTOR = 1.25
 /**
  * An external operator's creations count as periodic after this many intervals, even if they then seem to stop. Its
- * timers use the wall clock, so they do not fire while virtual time is skipped.
+ * timers use the wall clock, so they do not fire while simulated time is skipped.
  */
 const MIN_INTERVALS_TO_ASSUME_PERIODIC = 10
 

@@ -6,7 +6,7 @@ import type { TestRun } from '../../engine/run.ts'
 
 const REQUEUE_PERIOD_MS = 600_000
 
-/** Advances time through the requeues that are due within ten minutes of the virtual time `fromMs`. */
+/** Advances time through the requeues that are due within ten minutes of the simulated time `fromMs`. */
 export function awaitRequeues({ cluster, lookAheadPhase }: TestRun, fromMs: number): void {
   const endMs = fromMs + REQUEUE_PERIOD_MS
   const follows = ({ timer, dueMs }: PendingTimer): boolean => isRequeue(timer) && dueMs <= endMs

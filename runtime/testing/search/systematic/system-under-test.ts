@@ -11,7 +11,7 @@ import { compareAsJson, EXTERNAL_SYSTEM_KIND, normalizeClusterState } from '../n
 import { IPV4, UUID } from '../placeholders.ts'
 
 export interface SystemRun extends FinishedRun {
-  /** Returns an external operator's log, from the start of the fault to the write at the given virtual time. */
+  /** Returns an external operator's log, from the start of the fault to the write at the given simulated time. */
   readonly formatLog?: (writeAtMs?: number) => readonly string[]
 }
 

@@ -1,6 +1,6 @@
 /** Finds the writes of the controllers under test that caused the problems of a failed run. */
 
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
 import { matchesWildcard } from '#base/wildcard'
@@ -105,7 +105,7 @@ export class WriteHistory {
           (write.atMs === this.faultAtMs ? ' <- the fault starts' : ' <- the last write before the fault'),
         write === harmful && ' <- differs from the run without faults',
       ]
-      return `${formatVirtualTime(write.atMs).padStart(8)}  ${words.filter(Boolean).join(' ')}`
+      return `${formatSimulatedTime(write.atMs).padStart(8)}  ${words.filter(Boolean).join(' ')}`
     })
   }
 

@@ -112,7 +112,7 @@ const spares =
   async (invocation) =>
     expect([await send(invocation), await send(invocation, change)]).toEqual([418, code])
 
-/** Sends a matching request after each of the pauses, which are in virtual time. */
+/** Sends a matching request after each of the pauses, which are in simulated time. */
 const respondsAfter =
   (pausesMs: readonly number[], codes: readonly number[]): Assertion =>
   async (invocation) => {

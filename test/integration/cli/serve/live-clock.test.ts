@@ -17,7 +17,7 @@ const fail = (error: unknown): void => {
   throw error
 }
 
-test('virtual time pauses during an outbound call, then catches up with real time', () => {
+test('simulated time pauses during an outbound call, then catches up with real time', () => {
   const system = new ActorSystem(new Map())
   let outboundCalls = 0
   const clock = new LiveClock(system, {

@@ -8,7 +8,7 @@ test('a pending pod gets its Secret at the second check', () => {
   cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'app' }, spec: { containers } })
   const timers: (() => void)[] = []
   supplyPlaceholders(cluster, {
-    setVirtualTimeout: (_, callback) => {
+    setSimulatedTimeout: (_, callback) => {
       timers.push(callback)
       return () => undefined
     },

@@ -76,7 +76,7 @@ describe('queries', () => {
   })
 })
 
-describe('virtual time', () => {
+describe('simulated time', () => {
   test('many short runs equal one long run', () => {
     const [once, often] = [forkCluster(), forkCluster()]
     once.run('3s')

@@ -28,7 +28,7 @@ const SAMPLE_SYSTEMS: readonly (readonly [string, Readonly<Record<string, AnySta
     { 'keeper/k': leaseKeeperMachine, 'contender/a': leaseContenderMachine, 'contender/b': leaseContenderMachine },
   ],
 ]
-/** The faults to inject, each with its virtual time in ms. */
+/** The faults to inject, each with its simulated time in ms. */
 const FAULT_SCHEDULE: readonly (readonly [number, (hosts: readonly string[]) => ExternalOperation])[] = [
   [0.3, ([a, b]) => ({ op: 'partition', from: b as string, to: a as string })],
   [1_500, ([a, b]) => ({ op: 'heal', from: a as string, to: b as string })],

@@ -1,6 +1,6 @@
 /** The Map: a caption with the current change or message, the hosts with its arrows, and the application. */
 import { useMemo } from 'preact/hooks'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import { summarizeApplication } from '#runtime/inspection/application/application'
 import { getChangeFlow, getMessageFlow } from '#runtime/inspection/pictures/flows'
 import { findCurrentChange, isByMessage, type PanelProps } from '../../state.ts'
@@ -32,7 +32,7 @@ export function SystemMap(props: PanelProps) {
   return (
     <section class="map-panel" aria-label="Map">
       <div class="map-caption">
-        {flow && <time>{formatVirtualTime(flow.atMs)}</time>}
+        {flow && <time>{formatSimulatedTime(flow.atMs)}</time>}
         <span class={flow?.isFailure ? 'bad' : ''} title={flow?.sentence}>
           <Words trace={trace} text={flow?.sentence ?? 'Nothing has changed yet.'} />
         </span>

@@ -23,5 +23,5 @@ export const START_MS = deployed.now
 export const runBody = (body: ScenarioBody, options: RunScenarioOptions = {}) =>
   executeScenario(scenario('test', {}, body), { cluster: deployed.fork(), ...options })
 
-/** Virtual seconds since the start of the body. */
+/** Simulated seconds since the start of the body. */
 export const getSeconds = ({ now }: { readonly now: number }): number => roundToMicroseconds(now - START_MS) / 1_000

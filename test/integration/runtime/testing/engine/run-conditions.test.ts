@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { formatVirtualTime } from '#actor-model/options/duration'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import type { WaitOptions } from '#runtime/cluster/waits/waiting'
@@ -39,7 +39,7 @@ describe('always', () => {
       s.always('no b', (c) => c.node('node-1').ready && !c.exists('cm', 'b'))
       s.apply([configMap('a'), configMap('b'), configMap('c')])
     })
-    const message = `always: no b (violated at ${formatVirtualTime(cluster.now)})`
+    const message = `always: no b (violated at ${formatSimulatedTime(cluster.now)})`
     expect(failures).toEqual([
       {
         kind: 'always',

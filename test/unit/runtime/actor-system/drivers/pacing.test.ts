@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import {
-  computeVirtualTimeLimit,
+  computeSimulatedTimeLimit,
   LOCKSTEP_CLIENT_IDLE_MS,
   parseSimulationPace,
   type SimulationPace,
@@ -15,7 +15,7 @@ const IDLE_STATE: SimulationPacingState = {
   idleMs: 10_000,
 }
 
-describe('virtual time', () => {
+describe('simulated time', () => {
   test.each<[string, SimulationPace, Partial<SimulationPacingState>, number]>([
     ['follows the wall clock', 'real', {}, 5_016],
     ['advances at ten times real speed', { times: 10 }, {}, 5_160],
@@ -34,12 +34,12 @@ describe('virtual time', () => {
     ['stops in lockstep just after a client request', 'lockstep', { inboundCalls: 1, idleMs: 0 }, 5_000],
     ['stops in lockstep when nothing is due', 'lockstep', { dueMs: undefined }, 5_000],
   ])('%s', (_, pace, overrides, until) => {
-    expect(computeVirtualTimeLimit(pace, { ...IDLE_STATE, ...overrides })).toBe(until)
+    expect(computeSimulatedTimeLimit(pace, { ...IDLE_STATE, ...overrides })).toBe(until)
   })
 
   test('respects a custom idle threshold in lockstep', () => {
-    expect(computeVirtualTimeLimit('lockstep', { ...IDLE_STATE, idleMs: 100 }, 200)).toBe(5_000)
-    expect(computeVirtualTimeLimit('lockstep', { ...IDLE_STATE, idleMs: 200 }, 200)).toBe(5_100)
+    expect(computeSimulatedTimeLimit('lockstep', { ...IDLE_STATE, idleMs: 100 }, 200)).toBe(5_000)
+    expect(computeSimulatedTimeLimit('lockstep', { ...IDLE_STATE, idleMs: 200 }, 200)).toBe(5_100)
   })
 })
 

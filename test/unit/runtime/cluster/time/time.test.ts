@@ -3,7 +3,7 @@ import {
   formatElapsedTime,
   formatRoundedDuration,
   formatSeconds,
-  formatVirtualTime,
+  formatSimulatedTime,
   toMilliseconds,
 } from '#actor-model/options/duration'
 import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
@@ -43,7 +43,7 @@ test.each([
   [119_999.9, '1m59.9999s', '120.0s', '2m00.000s'],
   [3_599_999, '59m59.999s', '3600.0s', '59m59.999s'],
 ])('the short time %i is formatted as %s, %s and %s', (ms, ...texts) => {
-  expect([formatElapsedTime(ms), formatSeconds(ms, 1), formatVirtualTime(ms)]).toEqual(texts)
+  expect([formatElapsedTime(ms), formatSeconds(ms, 1), formatSimulatedTime(ms)]).toEqual(texts)
 })
 
 test.each([
@@ -56,7 +56,7 @@ test.each([
   [259_200_001, '3d0h0m0.001s'],
 ])('the long time %i is formatted as %s, which is a valid duration', (ms, text) => {
   const { within } = resolveWait('', { within: ms })
-  expect([formatElapsedTime(ms), formatSeconds(ms, 1), formatVirtualTime(ms), within]).toEqual(Array(4).fill(text))
+  expect([formatElapsedTime(ms), formatSeconds(ms, 1), formatSimulatedTime(ms), within]).toEqual(Array(4).fill(text))
   expect(formatElapsedTime(-ms)).toBe(`-${text}`)
   expect(toMilliseconds(text)).toBe(ms)
 })

@@ -53,7 +53,7 @@ test.each([
   expect(() => createSimulation().spawn(createMachine({ invoke: { src: machine } }))).toThrow(message)
 })
 
-test("a user's compiled machine has the virtual clock and seeded randomness too", () => {
+test("a user's compiled machine has the simulated clock and seeded randomness too", () => {
   const machine = defineLamp(
     {},
     { count: update(() => ({ count: Date.now() - Date.UTC(2026, 0, 1) + Math.random() })) },

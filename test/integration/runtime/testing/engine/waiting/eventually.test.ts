@@ -16,7 +16,7 @@ const planFault = (seconds: number, duration = 1_000): Fault => ({
   duration,
 })
 
-/** Returns the virtual seconds that `body` takes, without the settle period. */
+/** Returns the simulated seconds that `body` takes, without the settle period. */
 function measure(body: ScenarioBody, faults: readonly Fault[] = []): number {
   let seconds = Number.NaN
   const timed: ScenarioBody = (s) => {

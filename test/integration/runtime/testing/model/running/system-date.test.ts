@@ -16,7 +16,7 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-/** Notes by name the virtual time in ms that `Date` shows, or that it is real. */
+/** Notes by name the simulated time in ms that `Date` shows, or that it is real. */
 function createLog() {
   const seen: Record<string, number | 'real'> = {}
   const note = (name: string): true => {
@@ -62,7 +62,7 @@ const runAction = (go: (simulation: Simulation) => unknown, options = {}) =>
     states: { '*': () => true },
   })
 
-test('async functions have the virtual time after an await, until their path ends', async () => {
+test('async functions have the simulated time after an await, until their path ends', async () => {
   const { seen, note } = createLog()
   const end = new Subject<void>()
   const noteLater = async (name: string) => sleep(1).then(() => note(name))
@@ -192,7 +192,7 @@ test('only an async function can wait for RxJS in real time', async () => {
   await expect(runAction(wait)).rejects.toThrow('declare the function async')
 })
 
-test.for([true, false])('virtual time must not overtake a real RxJS timer (cancelled later: %s)', async (cancels) => {
+test.for([true, false])('simulated time must not overtake a real RxJS timer (cancelled later: %s)', async (cancels) => {
   const action = async (simulation: Simulation) => {
     const subscription = timer(1_000).subscribe()
     simulation.run('10s')
@@ -201,7 +201,7 @@ test.for([true, false])('virtual time must not overtake a real RxJS timer (cance
   await expect(runAction(action)).rejects.toThrow('Pass the rxjsScheduler')
 })
 
-test('an async function may advance virtual time after a real RxJS timer, and across a virtual one', async () => {
+test('an async function may advance simulated time after a real RxJS timer, and across a simulated one', async () => {
   const { status } = await runAction(async (simulation) => {
     await firstValueFrom(timer(1))
     timer(1_000, simulation.rxjsScheduler).subscribe()

@@ -29,7 +29,7 @@ function startNode() {
     const { number, event } = item as unknown as { number: number; event: EventObject }
     responses.set(number, event)
   })
-  /** Makes a CRI call as the kubelet and advances virtual time. */
+  /** Makes a CRI call as the kubelet and advances simulated time. */
   const callCri = (call: string, fields: object = {}, waitMs = 5_000): CriReply & Record<string, never> => {
     const number = system.operate({
       op: 'call',

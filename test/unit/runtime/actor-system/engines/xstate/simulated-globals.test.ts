@@ -26,11 +26,11 @@ test.each<[string, () => number, number]>([
   ['new Date()', () => new Date().getTime(), EPOCH_MS],
   ['Date()', () => Date.parse(Date()), EPOCH_MS],
   ['performance.now()', () => performance.now(), 0],
-])('%s is virtual', (_, read, startMs) => {
+])('%s is simulated', (_, read, startMs) => {
   expect(readTwice(read)).toEqual([startMs, startMs + 1000])
 })
 
-test('dates are ordinary, and the clock is virtual under fake timers too', () => {
+test('dates are ordinary, and the clock is simulated under fake timers too', () => {
   const outside = new Date(5)
   expect(readTwice(() => [new Date(5), outside instanceof Date, outside.constructor === Date])[0]).toStrictEqual([
     outside,
@@ -96,7 +96,7 @@ test('a parent reads the random value with which its child then runs, and siblin
   expect(new Set(ids).size).toBe(2)
 })
 
-test('can evaluates a guard in virtual time', () => {
+test('can evaluates a guard in simulated time', () => {
   const simulation = createSimulation()
   const guard = () => Date.now() === EPOCH_MS + 5 && performance.now() === 5
   const actor = simulation.spawn(createMachine({ on: { go: { guard, actions: () => undefined } } }))

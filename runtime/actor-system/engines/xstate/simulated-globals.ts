@@ -1,19 +1,19 @@
 /**
- * Gives a user's machine the virtual clock and seeded randomness. The globals are replaced only during a step, so no
+ * Gives a user's machine the simulated clock and seeded randomness. The globals are replaced only during a step, so no
  * other code sees the replacements.
  */
 /* oxlint-disable no-restricted-globals, no-restricted-properties -- This module replaces those globals. */
 
 import { deriveRandom } from '#actor-model/base/random'
 import { refuse } from '../reentry.ts'
-import { withVirtualDate } from './virtual-date.ts'
+import { withSimulatedDate } from './simulated-date.ts'
 
 export type GlobalName = 'Date' | 'performance.now' | 'Math.random' | 'crypto.randomUUID'
 
 export const isClock = (name: GlobalName): boolean => name === 'Date' || name === 'performance.now'
 
 /** The values that the globals have during one step, and a record of their use. */
-export interface VirtualGlobals {
+export interface SimulatedGlobals {
   /** The actor or machine that takes the step, for error messages. */
   readonly owner: string
   /** The wall-clock time in ms since the Unix epoch. */
@@ -27,7 +27,7 @@ export interface VirtualGlobals {
   readonly reads: GlobalName[]
 }
 
-let current: VirtualGlobals | undefined
+let current: SimulatedGlobals | undefined
 let replacements: ReturnType<typeof createReplacements> | undefined
 const nativeRandom = Math.random
 
@@ -36,7 +36,7 @@ const nativeRandom = Math.random
  *
  * @throws {ActorUsageError} When the step sets a real timer.
  */
-export function withVirtualGlobals<T>(globals: VirtualGlobals, step: () => T): T {
+export function withSimulatedGlobals<T>(globals: SimulatedGlobals, step: () => T): T {
   const outer = current
   const restore = outer === undefined ? replaceGlobals() : undefined
   const readDate = (): number => {
@@ -45,7 +45,7 @@ export function withVirtualGlobals<T>(globals: VirtualGlobals, step: () => T): T
   }
   current = globals
   try {
-    return withVirtualDate(readDate, step)
+    return withSimulatedDate(readDate, step)
   } finally {
     current = outer
     restore?.()
@@ -55,8 +55,8 @@ export function withVirtualGlobals<T>(globals: VirtualGlobals, step: () => T): T
 /** Each global has its own statement, because a loop over their names would cost more than a step. */
 function replaceGlobals(): () => void {
   replacements ??= createReplacements()
-  const virtual = replacements
-  const { performancePrototype, cryptoPrototype } = virtual
+  const simulated = replacements
+  const { performancePrototype, cryptoPrototype } = simulated
   const saved = {
     setTimeout,
     setInterval,
@@ -72,7 +72,7 @@ function replaceGlobals(): () => void {
     performancePrototype.now = values.now
     cryptoPrototype.randomUUID = values.randomUUID
   }
-  install(virtual)
+  install(simulated)
   return () => install(saved)
 }
 
@@ -85,22 +85,22 @@ function createReplacements() {
     cryptoPrototype,
     setTimeout: createRefusedTimer('setTimeout'),
     setInterval: createRefusedTimer('setInterval'),
-    random: virtualize('Math.random', drawFraction, nativeRandom),
-    now: virtualize(
+    random: simulate('Math.random', drawFraction, nativeRandom),
+    now: simulate(
       'performance.now',
       ({ elapsedMs }) => elapsedMs,
       () => performance.now(),
     ),
-    randomUUID: virtualize('crypto.randomUUID', drawUuid, () => crypto.randomUUID()),
+    randomUUID: simulate('crypto.randomUUID', drawUuid, () => crypto.randomUUID()),
   }
 }
 
 /** A module that is loaded during a step may keep the replacement, which must therefore also work outside steps. */
-function virtualize<T>(name: GlobalName, readVirtual: (globals: VirtualGlobals) => T, readReal: () => T): () => T {
+function simulate<T>(name: GlobalName, readSimulated: (globals: SimulatedGlobals) => T, readReal: () => T): () => T {
   return () => {
     if (current === undefined) return readReal()
     current.reads.push(name)
-    return readVirtual(current)
+    return readSimulated(current)
   }
 }
 
@@ -116,14 +116,14 @@ function createRefusedTimer<Name extends 'setTimeout' | 'setInterval'>(name: Nam
   })
 }
 
-const drawUint32 = (globals: VirtualGlobals): number => deriveRandom(globals.seed, 'random', globals.drawCount++)
+const drawUint32 = (globals: SimulatedGlobals): number => deriveRandom(globals.seed, 'random', globals.drawCount++)
 
 /** Returns 53 bits as `Math.random` does, because applications cut identifiers out of the digits. */
-const drawFraction = (globals: VirtualGlobals): number =>
+const drawFraction = (globals: SimulatedGlobals): number =>
   (drawUint32(globals) * 2 ** 21 + (drawUint32(globals) >>> 11)) / 2 ** 53
 
 /** Returns a UUID of version 4 (RFC 9562). */
-function drawUuid(globals: VirtualGlobals): ReturnType<typeof crypto.randomUUID> {
+function drawUuid(globals: SimulatedGlobals): ReturnType<typeof crypto.randomUUID> {
   const hex = (digits: number): string => drawUint32(globals).toString(16).padStart(8, '0').slice(0, digits)
   const variant = '89ab'[drawUint32(globals) % 4]
   return `${hex(8)}-${hex(4)}-4${hex(3)}-${variant}${hex(3)}-${hex(8)}${hex(4)}`

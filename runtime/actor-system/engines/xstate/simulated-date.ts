@@ -1,7 +1,7 @@
-/** The replacement for the global `Date`. See docs/decisions/0074-scripts-have-the-virtual-date.md. */
+/** The replacement for the global `Date`. See docs/decisions/0074-scripts-have-the-simulated-date.md. */
 /* oxlint-disable no-restricted-globals -- This module replaces that global. */
 
-/** The virtual time of some code. */
+/** The simulated time of some code. */
 export interface DateSource {
   /** Returns the time in ms since the Unix epoch. */
   read(): number
@@ -27,14 +27,14 @@ function findPropertyOwner(key: PropertyKey): object {
   return stubs
 }
 
-const VirtualDate: DateConstructor = new Proxy(NativeDate, {
+const SimulatedDate: DateConstructor = new Proxy(NativeDate, {
   apply: () => new NativeDate(now()).toString(),
   construct: (target, args, subclass) => Reflect.construct(target, args.length > 0 ? args : [now()], subclass),
   get: (_, key) => Reflect.get(findPropertyOwner(key), key),
   getOwnPropertyDescriptor: (_, key) => Reflect.getOwnPropertyDescriptor(findPropertyOwner(key), key),
   defineProperty(_, key, descriptor) {
     const owner = findPropertyOwner(key)
-    // A stub that is removed after its script has ended would leave the virtual function on the real `Date`.
+    // A stub that is removed after its script has ended would leave the simulated function on the real `Date`.
     if (owner === NativeDate && descriptor.value === now) return true
     return Reflect.defineProperty(owner, key, descriptor)
   },
@@ -46,13 +46,13 @@ function setDateConstructor(dateConstructor: Date['constructor']): void {
 }
 
 /** Calls a pure function, such as a machine's step, with a `Date` that follows `read`. It costs less than `interceptDate`. */
-export function withVirtualDate<T>(read: () => number, step: () => T): T {
+export function withSimulatedDate<T>(read: () => number, step: () => T): T {
   const outer = stepSource
   const replaced = outer === undefined && findScriptSource === undefined ? Date : undefined
   stepSource = { read, stubs: {} }
   if (replaced !== undefined) {
-    globalThis.Date = VirtualDate
-    setDateConstructor(VirtualDate)
+    globalThis.Date = SimulatedDate
+    setDateConstructor(SimulatedDate)
   }
   try {
     return step()
@@ -67,11 +67,11 @@ export function withVirtualDate<T>(read: () => number, step: () => T): T {
 
 /** Fake timers that were installed during a script put the replacement back when they end. */
 function setOutsideDate(date: DateConstructor): void {
-  outsideDate = date === VirtualDate ? NativeDate : date
+  outsideDate = date === SimulatedDate ? NativeDate : date
 }
 
 const getDate = (): DateConstructor =>
-  outsideDate === NativeDate || findSource() !== undefined ? VirtualDate : outsideDate
+  outsideDate === NativeDate || findSource() !== undefined ? SimulatedDate : outsideDate
 
 /**
  * Makes each use of `Date` ask `find` for its caller's time, until the returned function is called. The global becomes
@@ -81,10 +81,10 @@ export function interceptDate(find: () => DateSource | undefined): () => void {
   setOutsideDate(Date)
   findScriptSource = find
   Object.defineProperty(globalThis, 'Date', { configurable: true, get: getDate, set: setOutsideDate })
-  setDateConstructor(VirtualDate)
+  setDateConstructor(SimulatedDate)
   return () => {
     findScriptSource = undefined
-    const value = stepSource === undefined ? outsideDate : VirtualDate
+    const value = stepSource === undefined ? outsideDate : SimulatedDate
     Object.defineProperty(globalThis, 'Date', { configurable: true, writable: true, value })
     if (stepSource === undefined) setDateConstructor(NativeDate)
   }
