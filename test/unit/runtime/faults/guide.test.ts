@@ -5,7 +5,7 @@ import { REQUEST_FILTER_FIELDS, WATCH_FILTER_FIELDS } from '#runtime/faults/defi
 import { FAULT_KINDS, type FaultKind, getAllFaultFields, getFaultDefinition } from '#runtime/faults/kinds'
 import { DEFAULT_RANDOM_FAULT_KINDS } from '#runtime/faults/random'
 
-const GUIDE = `${import.meta.dirname}/../../../../../docs/reference/faults.md`
+const GUIDE = `${import.meta.dirname}/../../../../docs/reference/faults.md`
 
 function formatFields(kind: FaultKind): string {
   const { positional, inPods } = getFaultDefinition(kind)
