@@ -1,4 +1,13 @@
-/** Creates and boots simulated clusters. */
+/**
+ * Creates and boots simulated clusters. `createCluster({ nodes: 3, manifests: 'k8s/' })` takes three steps:
+ *
+ * 1. `powerOn` builds the actor system and starts the hosts `cp-1` and `node-1` to `node-3`.
+ * 2. `awaitBoot` advances simulated time until the nodes can take pods.
+ * 3. `setUpCluster` applies the manifests.
+ *
+ * The first two steps give the same result for the same options, so `forkSharedBoot` keeps the booted cluster and
+ * hands out copies of it.
+ */
 
 import * as v from 'valibot'
 import type { AnyStateMachine } from 'xstate'
@@ -160,64 +169,54 @@ export function bootCluster(options: ClusterOptions, { inspect, sink, beforeBoot
  */
 export const createdClusters = new Emitter<[Cluster]>()
 
-/** The user's functions may read variables that have changed, so a boot in which they could run is not shared. */
-const mayShareBoot = (options: ResolvedClusterOptions): boolean =>
-  options.ready &&
-  listNodeNames(options).length <= MAX_SHARED_NODES &&
-  typeof options.cloud !== 'object' &&
-  [options.objects, options.machines, options.schedulerPlugins, options.permitPlugins].every(
-    ({ length }) => length === 0,
-  )
-
-const haveControllersSeenObjects = ({ options, reader }: Cluster): boolean =>
-  options.controllers
-    .flatMap(({ descriptor }) => descriptor.caches)
-    .some(({ resource }) => findResourceByName(reader.profile, resource) && reader.list(resource).length > 0)
-
-function forkSharedBoot(options: ResolvedClusterOptions, boot: () => Cluster): Cluster {
-  let own: Cluster | undefined
-  const shared = bootedClusters.getOrCompute(toOptionsKey({ ...options, seed: DEFAULT_SEED }), () => {
-    own = boot()
-    return haveControllersSeenObjects(own) ? undefined : own
+/** Builds the actor system and starts its hosts. No simulated time passes. */
+function powerOn(
+  options: ResolvedClusterOptions,
+  sink?: TraceSink,
+  beforeBoot?: (system: ActorSystem) => void,
+): Cluster {
+  const { strict, skipIdle } = options
+  const features = resolveFeatures(options)
+  const profile: ApiProfile = withCustomResources(getApiProfile(features), options.resources)
+  const system = new ActorSystem(buildMachineRegistry(options), {
+    // Every seed boots alike, so that the boot can be shared. `bootCluster` sets the user's seed afterwards.
+    seed: options.ready ? DEFAULT_SEED : options.seed,
+    ...toSystemTimes(options),
+    healthCheckMsByRole: CONNECTION_HEALTH_CHECKS,
+    backoffRoles: ['kube-apiserver', 'load-balancer'],
+    recover: respondToRequestAfterException,
+    strict,
+    skipIdle,
+    environment: features,
+    systemIds: new Map([[CONTROL_PLANE_SYSTEM_ID, getControlPlaneEndpoint(options)]]),
+    movesBetweenHosts: (address, machineId) => movesBetweenHosts(options, address, machineId),
+    ...(options.controlPlanes > 1 && { isElectionHost: isControlPlaneHost }),
   })
-  if (shared === undefined) return own ?? boot()
-  const copy = new Cluster(shared.system.fork(), options, shared.kubectl.runner.commandCount)
-  copy.clock.continueFrom(shared.clock)
-  if (options.images.every(({ program }) => program === undefined)) shareSteps(copy, shared)
-  return copy
-}
-
-/** Only the latest boot and seed keep their steps, which bounds the memory. */
-let latest: { readonly boot: Cluster; readonly seed: number; readonly cache: StepCache } | undefined
-/** Tests share their installation, and paths their first events. Few runs pass along any one branch. */
-const MAX_BRANCH_STEPS = 3_000
-
-function shareSteps({ system, options }: Cluster, boot: Cluster): void {
-  const { seed } = options
-  if (latest?.boot !== boot || latest.seed !== seed || latest.cache.isClosed) {
-    latest?.cache.close()
-    latest = { boot, seed, cache: createStepCache(options, 'tests') }
-    // A search uses most of its seeds only once.
-    if (seed !== DEFAULT_SEED) return
+  if (sink !== undefined) system.observers.trace.subscribe(sink)
+  beforeBoot?.(system)
+  const planHosts = () => planClusterHosts(options, createProcessInputFactories(options, system.now))
+  const addHost = ({ name, input }: HostBootPlan) =>
+    system.addHost(name, describeActor(hostActor.at(name), 'host', input))
+  const hosts = planHosts()
+  for (const host of hosts) addHost(host)
+  const dumpedNodes = getNodesFromClusterDump(options.objects)
+  for (const { name } of hosts) if (!dumpedNodes.has(name)) system.boot(name)
+  // Nodes from a dump boot only after its objects have been restored, so they are planned again for that time.
+  if (dumpedNodes.size > 0) {
+    restoreEtcdEntries(system, toEtcdRestoreEntries(options.objects, profile, options.epoch))
+    for (const host of planHosts()) if (dumpedNodes.has(host.name)) addHost(host)
   }
-  system.useStepCache(latest.cache)
+  for (const name of dumpedNodes.keys()) system.boot(name)
+  return new Cluster(system, options)
 }
 
-/**
- * Creates a cache for the steps of built-in machines. The user's machines and scheduler plugins always run, because they
- * may read variables that have changed.
- *
- * @param users The runs of a `search` share only the steps of its run without faults, because no two have the same faults.
- * @internal
- */
-export const createStepCache = ({ schedulerPlugins }: ResolvedClusterOptions, users: 'tests' | 'search'): StepCache =>
-  new StepCache({
-    isCacheable: ({ machine }) => schedulerPlugins.length === 0 && BUILT_IN_MACHINES.has(machine),
-    spansTests: users === 'tests',
-    maxBranchSteps: users === 'tests' ? MAX_BRANCH_STEPS : 0,
-    // Each test has its own list of the Secret values to redact, so it must learn of those that it did not compute.
-    onReuse: ({ effects }) => notifyOfRepeatedWrites(effects),
-  })
+/** etcd clients use gRPC keepalive (30 s interval, 10 s timeout). The kubelet's local CRI socket has none. */
+const CONNECTION_HEALTH_CHECKS: ActorSystemOptions['healthCheckMsByRole'] = {
+  etcd: 40_000,
+  containerd: null,
+  'cri-o': null,
+  docker: null,
+}
 
 const ELECTED_COMPONENTS = ['kube-scheduler', 'kube-controller-manager', 'cloud-controller-manager']
 
@@ -239,6 +238,7 @@ const listNodeNames = (options: ResolvedClusterOptions): readonly string[] => [
   ...listFakeNodeNames(options),
 ]
 
+/** Advances simulated time until the cluster can take pods, and then applies the option `objects` unless it was restored. */
 function awaitBoot(cluster: Cluster): void {
   const { systemPods, objects, nodePools } = cluster.options
   const nodes = listNodeNames(cluster.options)
@@ -255,7 +255,9 @@ function awaitBoot(cluster: Cluster): void {
   if (systemPods) waitForSystemPods(cluster)
   waitForUntaintedNodes(cluster, nodes)
   if (nodes.length === 0) waitForApiServer(cluster)
-  if (nodes.length === 0 && nodePools.some(({ maxSize }) => maxSize !== undefined)) waitForServiceAccount(cluster)
+  const growsFromNoNodes = nodes.length === 0 && nodePools.some(({ maxSize }) => maxSize !== undefined)
+  if (growsFromNoNodes) waitForServiceAccount(cluster)
+  // Objects that include Nodes are the dump of a real cluster, which `powerOn` has already restored into etcd.
   if (objects.length > 0 && getNodesFromClusterDump(objects).size === 0) cluster.apply(objects)
 }
 
@@ -342,52 +344,69 @@ function waitForServiceAccount(cluster: Cluster): void {
   cluster.clock.advance(exists, { withinMs: READY_TIMEOUT_MS, every: 500 })
 }
 
-function powerOn(
-  options: ResolvedClusterOptions,
-  sink?: TraceSink,
-  beforeBoot?: (system: ActorSystem) => void,
-): Cluster {
-  const { strict, skipIdle } = options
-  const features = resolveFeatures(options)
-  const profile: ApiProfile = withCustomResources(getApiProfile(features), options.resources)
-  const system = new ActorSystem(buildMachineRegistry(options), {
-    seed: options.ready ? DEFAULT_SEED : options.seed,
-    ...toSystemTimes(options),
-    healthCheckMsByRole: CONNECTION_HEALTH_CHECKS,
-    backoffRoles: ['kube-apiserver', 'load-balancer'],
-    recover: respondToRequestAfterException,
-    strict,
-    skipIdle,
-    environment: features,
-    systemIds: new Map([[CONTROL_PLANE_SYSTEM_ID, getControlPlaneEndpoint(options)]]),
-    movesBetweenHosts: (address, machineId) => movesBetweenHosts(options, address, machineId),
-    ...(options.controlPlanes > 1 && { isElectionHost: isControlPlaneHost }),
+/** The user's functions may read variables that have changed, so a boot in which they could run is not shared. */
+const mayShareBoot = (options: ResolvedClusterOptions): boolean =>
+  options.ready &&
+  listNodeNames(options).length <= MAX_SHARED_NODES &&
+  typeof options.cloud !== 'object' &&
+  [options.objects, options.machines, options.schedulerPlugins, options.permitPlugins].every(
+    ({ length }) => length === 0,
+  )
+
+const haveControllersSeenObjects = ({ options, reader }: Cluster): boolean =>
+  options.controllers
+    .flatMap(({ descriptor }) => descriptor.caches)
+    .some(({ resource }) => findResourceByName(reader.profile, resource) && reader.list(resource).length > 0)
+
+/**
+ * Returns a copy of the cluster that has booted with these options, and boots that cluster on the first call. If the
+ * user's controllers may have reconciled an object during the boot, the cache holds undefined and each call boots anew.
+ */
+function forkSharedBoot(options: ResolvedClusterOptions, boot: () => Cluster): Cluster {
+  let own: Cluster | undefined
+  const shared = bootedClusters.getOrCompute(toOptionsKey({ ...options, seed: DEFAULT_SEED }), () => {
+    own = boot()
+    return haveControllersSeenObjects(own) ? undefined : own
   })
-  if (sink !== undefined) system.observers.trace.subscribe(sink)
-  beforeBoot?.(system)
-  const planHosts = () => planClusterHosts(options, createProcessInputFactories(options, system.now))
-  const addHost = ({ name, input }: HostBootPlan) =>
-    system.addHost(name, describeActor(hostActor.at(name), 'host', input))
-  const hosts = planHosts()
-  for (const host of hosts) addHost(host)
-  const dumpedNodes = getNodesFromClusterDump(options.objects)
-  for (const { name } of hosts) if (!dumpedNodes.has(name)) system.boot(name)
-  // Nodes from a dump boot only after its objects have been restored, so they are planned again for that time.
-  if (dumpedNodes.size > 0) {
-    restoreEtcdEntries(system, toEtcdRestoreEntries(options.objects, profile, options.epoch))
-    for (const host of planHosts()) if (dumpedNodes.has(host.name)) addHost(host)
-  }
-  for (const name of dumpedNodes.keys()) system.boot(name)
-  return new Cluster(system, options)
+  if (shared === undefined) return own ?? boot()
+  const copy = new Cluster(shared.system.fork(), options, shared.kubectl.runner.commandCount)
+  copy.clock.continueFrom(shared.clock)
+  if (options.images.every(({ program }) => program === undefined)) shareSteps(copy, shared)
+  return copy
 }
 
-/** etcd clients use gRPC keepalive (30 s interval, 10 s timeout). The kubelet's local CRI socket has none. */
-const CONNECTION_HEALTH_CHECKS: ActorSystemOptions['healthCheckMsByRole'] = {
-  etcd: 40_000,
-  containerd: null,
-  'cri-o': null,
-  docker: null,
+/** Only the latest boot and seed keep their steps, which bounds the memory. */
+let latest: { readonly boot: Cluster; readonly seed: number; readonly cache: StepCache } | undefined
+/** Tests share their installation, and paths their first events. Few runs pass along any one branch. */
+const MAX_BRANCH_STEPS = 3_000
+
+/** Lets a copy reuse the steps that earlier copies of the same boot have computed with the same seed. */
+function shareSteps({ system, options }: Cluster, boot: Cluster): void {
+  const { seed } = options
+  if (latest?.boot !== boot || latest.seed !== seed || latest.cache.isClosed) {
+    latest?.cache.close()
+    latest = { boot, seed, cache: createStepCache(options, 'tests') }
+    // A search uses most of its seeds only once.
+    if (seed !== DEFAULT_SEED) return
+  }
+  system.useStepCache(latest.cache)
 }
+
+/**
+ * Creates a cache for the steps of built-in machines. The user's machines and scheduler plugins always run, because they
+ * may read variables that have changed.
+ *
+ * @param users The runs of a `search` share only the steps of its run without faults, because no two have the same faults.
+ * @internal
+ */
+export const createStepCache = ({ schedulerPlugins }: ResolvedClusterOptions, users: 'tests' | 'search'): StepCache =>
+  new StepCache({
+    isCacheable: ({ machine }) => schedulerPlugins.length === 0 && BUILT_IN_MACHINES.has(machine),
+    spansTests: users === 'tests',
+    maxBranchSteps: users === 'tests' ? MAX_BRANCH_STEPS : 0,
+    // Each test has its own list of the Secret values to redact, so it must learn of those that it did not compute.
+    onReuse: ({ effects }) => notifyOfRepeatedWrites(effects),
+  })
 
 const logicCaches = {
   compiled: new WeakMap<AnyStateMachine, MachineLogic>(),
@@ -424,7 +443,8 @@ export function buildMachineRegistry(options: ResolvedClusterOptions): ReadonlyM
   const toLogic = (machine: AnyStateMachine): MachineLogic => {
     const logic = getLogic(machine, options.engine)
     if (machine.id === 'scheduler' && options.schedulerPlugins.length > 0) return addSimulatedGlobals(logic)
-    return handWritten.includes(machine) && !BUILT_IN_MACHINES.has(machine) ? addSimulatedGlobals(logic) : logic
+    const isUserCode = handWritten.includes(machine) && !BUILT_IN_MACHINES.has(machine)
+    return isUserCode ? addSimulatedGlobals(logic) : logic
   }
   return new Map(allMachines.map((machine) => [machine.id, toLogic(machine)]))
 }

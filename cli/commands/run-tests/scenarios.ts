@@ -1,4 +1,14 @@
-/** `orrery test` on scenarios: runs the jobs of a search on the workers, and reports its verdict. */
+/**
+ * The part of `orrery test` that tests loaded scenarios and models, one after another, and reports their verdicts.
+ *
+ * `checkScenarios` uses the simulator. It gives each scenario a search, which is a series of runs with different seeds
+ * or faults, and the job runner may spread those runs over worker threads. `confirmScenarios` runs each scenario once
+ * on a real cluster. Both print a result for each test, which begins with a line such as
+ *
+ *     PASS  rollout keeps two replicas available (20 runs, …)
+ *
+ * and end in `reportOutcomes`, which writes the JSON output and the reports, and sets the exit code.
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
@@ -96,8 +106,7 @@ export async function checkScenarios(
 ): Promise<void> {
   const outcomes: ScenarioOutcome[] = []
   const exitCodes: number[] = []
-  const noteSelector = new TestNoteSelector()
-  const filesWithAssumedLine = new Set<string>()
+  const printOutcome = createOutcomePrinter(flags)
   const timer = new SearchTimer(parseBudget(flags.budget).timeMs)
   const startsThreadsOnDemand = scenarios.every(({ model }) => model !== undefined)
   const scopes = await withJobRunner({ ...flags, startsThreadsOnDemand }, (runner) =>
@@ -111,23 +120,13 @@ export async function checkScenarios(
       const found = scenario.model
         ? await judgeModel(runner, scenario, strategy, flags).catch((error: unknown) => judgeError(error, []))
         : await searchScenario({ runner, timer, judgeError }, scenario, setup, flags)
+      // An accepted finding is known to be unused only once every search has ended.
       const isLastSystematic = searchesLeft === 1 && strategy.kind === 'systematic'
       const unmatched = isLastSystematic ? warnOfUnusedAcceptedFindings([...outcomes, found], strategy.options) : []
       const verdict = withOmissions(addWarnings(found, unmatched, getWarningLevels(scenario)), scenario)
       const outcome = applyStrictMode(verdict, flags)
-      // An operator's default scenarios share their first steps, so a repeated finding is printed in full once.
-      const related = scenario.file === '' ? outcomes : []
       if (flags.json !== true) {
-        const { assumptions, warnings } = flags.verbose ? outcome : noteSelector.select(outcome, scenario)
-        const hasFailed = outcome.status === 'failed'
-        const assumptionLines = [...formatAssumptionSummary(assumptions, { hasFailed, isVerbose: flags.verbose })]
-        const hasUnlisted = outcome.ok && !flags.verbose && !outcome.assumptions.every(isUnmodelledBehaviour)
-        if (hasUnlisted && !filesWithAssumedLine.has(scenario.file)) {
-          filesWithAssumedLine.add(scenario.file)
-          assumptionLines.push(ASSUMED_SOFTWARE_LINE)
-        }
-        const lines = formatOutcome({ ...outcome, warnings }, toExitCode(outcome, runner), related, flags)
-        printWithAssumptions(outcome, lines, assumptionLines)
+        printOutcome(scenario, outcome, toExitCode(outcome, runner), outcomes)
         if (hasSparedContainers(outcome, withTestOptions(strategy, scenario))) printLine(SPARED_CONTAINERS_NOTE)
       }
       outcomes.push(outcome)
@@ -187,7 +186,113 @@ const confirmModel = (
     return toModelVerdictData(await createRealModelRunner(plan, session).judgeModel())
   })
 
-/** A seed would suggest that a run on a real cluster can be repeated. */
+async function judgeModel(
+  runner: JobRunner,
+  model: LoadedScenario,
+  { kind, options }: SearchSetup,
+  { report, loadedConfig }: ScenarioCheckFlags,
+): Promise<ScenarioOutcome> {
+  const warnings = loadedConfig?.values.warnings
+  const overrides = { ...options, warnings, ...(kind === 'systematic' && { systematic: true }) }
+  let hasAnnounced = false
+  const batch = runner.open('model', overrides, model, (failure) => {
+    if (!hasAnnounced) announceFailure(model.name, failure, loadedConfig)
+    hasAnnounced = true
+  })
+  const job = { needsRun: report !== undefined, isParallel: runner.isParallel }
+  const { verdict, results } = await runTaskAsync(driveModelJobs(batch, model.name, job))
+  if (verdict !== undefined) return { scenario: model.name, complete: true, ...verdict }
+  const finished = results.flatMap(listRunResults).map((result) => ({ result }))
+  return { scenario: model.name, complete: false, ...judgeIncompleteSearch(finished, 'the test was interrupted') }
+}
+
+/** Makes the runs of one scenario, judges them together, and records one of them for a replay or a report. */
+async function searchScenario(
+  {
+    runner,
+    timer,
+    judgeError,
+  }: { readonly runner: JobRunner; readonly timer: SearchTimer; readonly judgeError: ErrorJudge },
+  scenario: LoadedScenario,
+  setup: ScenarioSetup,
+  { report, loadedConfig }: ScenarioCheckFlags,
+): Promise<ScenarioOutcome> {
+  const { name } = scenario
+  const batch = runner.open('search', setup, scenario)
+  let results: readonly RecordedJobResult[] = []
+  const finished: RecordedJobResult[] = []
+  const pacer: SearchPacer = {
+    notePlan: (jobs) => timer.notePlan(jobs),
+    noteResult(result: ReturnType<SearchJobs['run']>) {
+      timer.noteResult(result, result.durationMs)
+      const { token } = result
+      const [failure] = result.result.failures
+      const isFirstFailure = token !== undefined && finished.every((each) => each.token === undefined)
+      if (failure && isFirstFailure) announceFailure(name, { message: failure.message, token }, loadedConfig)
+      finished.push(result)
+    },
+    isOver: () => timer.isOver(),
+    getHints: () => timer.getHints(),
+  }
+  const search = async () => {
+    results = await runTaskAsync(driveSearch<unknown, RunRecording>(batch, name, pacer))
+    return runTaskAsync(batch.run('conclude', results, `${name}: judging the runs`))
+  }
+  let verdict: Awaited<ReturnType<typeof search>>
+  try {
+    verdict = await search()
+  } catch (error) {
+    return judgeError(error, finished)
+  }
+  if (verdict === undefined)
+    return { scenario: name, complete: false, ...judgeIncompleteSearch(results, 'the test was interrupted') }
+  // If no run has failed, the run to record is an inconclusive one, or else the first one if `--report` needs a run.
+  const run =
+    results.find(({ result }) => result.inconclusive.length > 0) ?? (report === undefined ? undefined : results[0])
+  // Some reasons, such as a fault that never fires, are known only once all runs have been judged.
+  const hasOwnReason = run?.result.inconclusive.length !== 0
+  const shown = hasOwnReason ? run : { ...run, result: { ...run.result, inconclusive: verdict.inconclusive } }
+  const token =
+    verdict.failures[0]?.token ?? (shown && (await runTaskAsync(batch.run('record', shown, `${name}: recording`))))
+  // If generated faults have fired, the token is that of a later run.
+  const script = results.find(({ result }) => result.faults.length === 0)?.script
+  const modelWarnings = scenario.finishPath?.(results.map(({ result }) => result)) ?? []
+  const outcome: ScenarioOutcome = { scenario: name, complete: true, ...verdict, token, script }
+  return addWarnings(outcome, modelWarnings, getWarningLevels(scenario))
+}
+
+/** Turns the error that has ended a test into its outcome, or throws the error to end the command. */
+type ErrorJudge = (error: unknown, finished: readonly RecordedJobResult[]) => ScenarioOutcome
+
+function createErrorJudge(scenario: LoadedScenario, scenarios: readonly LoadedScenario[]): ErrorJudge {
+  return (error, finished) => {
+    const { exitCode, message, isOfOneTest } = describeError(error)
+    const isOneTestOfSeveral = isOfOneTest && scenarios.length > 1
+    // Operator runs are slow, so the finished ones are still reported after an error such as a timeout.
+    const hasOperatorResults =
+      scenario.operatorCommand !== undefined && (finished.length > 0 || scenario !== scenarios[0])
+    const mayContinue = exitCode !== EXIT_CODES.internal && (isOneTestOfSeveral || hasOperatorResults)
+    if (!mayContinue) throw error
+    return { scenario: scenario.name, complete: false, ...judgeIncompleteSearch(finished, message) }
+  }
+}
+
+/** Returns the verdict of a search that ended early. Each failure has the faults and token of the first run that showed it. */
+function judgeIncompleteSearch(
+  results: readonly Pick<RecordedJobResult, 'result' | 'token'>[],
+  message: string,
+): Verdict {
+  const runs = results.map(({ result, token }) => ({
+    ...result,
+    requirements: [],
+    failures: result.failures.map((failure) => ({ ...failure, faults: result.faults, token })),
+  }))
+  const verdict = judge(runs, { inconclusive: [createDiagnostic({ kind: 'coverage', property: 'runs', message })] })
+  const groups = groupBy(verdict.failures, (failure) => getHarmKey({ failures: [failure] }))
+  return { ...verdict, failures: groups.map(([first]) => first) }
+}
+
+/** Omits the seeds of a run on a real cluster, because they would suggest that the run can be repeated. */
 function toJsonOutcome({ script, modelRun, ...outcome }: ScenarioOutcome): object {
   if (outcome.realCluster === undefined) return outcome
   const omitSeeds = (diagnostics: readonly Diagnostic[]) => diagnostics.map(({ seed, ...diagnostic }) => diagnostic)
@@ -239,107 +344,29 @@ function hasSparedContainers({ status, coverage }: Verdict, search: SearchSetup)
 const toExitCode = (outcome: ScenarioOutcome, { isInterrupted }: JobRunner): number =>
   outcome.complete || !isInterrupted ? getExitCode(outcome) : EXIT_CODES.interrupted
 
-async function judgeModel(
-  runner: JobRunner,
-  model: LoadedScenario,
-  { kind, options }: SearchSetup,
-  { report, loadedConfig }: ScenarioCheckFlags,
-): Promise<ScenarioOutcome> {
-  const warnings = loadedConfig?.values.warnings
-  const overrides = { ...options, warnings, ...(kind === 'systematic' && { systematic: true }) }
-  let hasAnnounced = false
-  const batch = runner.open('model', overrides, model, (failure) => {
-    if (!hasAnnounced) announceFailure(model.name, failure, loadedConfig)
-    hasAnnounced = true
-  })
-  const job = { needsRun: report !== undefined, isParallel: runner.isParallel }
-  const { verdict, results } = await runTaskAsync(driveModelJobs(batch, model.name, job))
-  if (verdict !== undefined) return { scenario: model.name, complete: true, ...verdict }
-  const finished = results.flatMap(listRunResults).map((result) => ({ result }))
-  return { scenario: model.name, complete: false, ...judgeIncompleteSearch(finished, 'the test was interrupted') }
-}
-
-async function searchScenario(
-  {
-    runner,
-    timer,
-    judgeError,
-  }: { readonly runner: JobRunner; readonly timer: SearchTimer; readonly judgeError: ErrorJudge },
-  scenario: LoadedScenario,
-  setup: ScenarioSetup,
-  { report, loadedConfig }: ScenarioCheckFlags,
-): Promise<ScenarioOutcome> {
-  const { name } = scenario
-  const batch = runner.open('search', setup, scenario)
-  let results: readonly RecordedJobResult[] = []
-  const finished: RecordedJobResult[] = []
-  const pacer: SearchPacer = {
-    notePlan: (jobs) => timer.notePlan(jobs),
-    noteResult(result: ReturnType<SearchJobs['run']>) {
-      timer.noteResult(result, result.durationMs)
-      const { token } = result
-      const [failure] = result.result.failures
-      const isFirstFailure = token !== undefined && finished.every((each) => each.token === undefined)
-      if (failure && isFirstFailure) announceFailure(name, { message: failure.message, token }, loadedConfig)
-      finished.push(result)
-    },
-    isOver: () => timer.isOver(),
-    getHints: () => timer.getHints(),
+/** Returns a function that prints the result of one test, and leaves out the notes that earlier tests have printed. */
+function createOutcomePrinter(flags: ScenarioCheckFlags) {
+  const noteSelector = new TestNoteSelector()
+  const filesWithAssumedLine = new Set<string>()
+  return (
+    scenario: LoadedScenario,
+    outcome: ScenarioOutcome,
+    exitCode: number,
+    earlier: readonly ScenarioOutcome[],
+  ) => {
+    const { assumptions, warnings } = flags.verbose ? outcome : noteSelector.select(outcome, scenario)
+    const hasFailed = outcome.status === 'failed'
+    const assumptionLines = [...formatAssumptionSummary(assumptions, { hasFailed, isVerbose: flags.verbose })]
+    const hasUnlistedAssumptions = outcome.ok && !flags.verbose && !outcome.assumptions.every(isUnmodelledBehaviour)
+    if (hasUnlistedAssumptions && !filesWithAssumedLine.has(scenario.file)) {
+      filesWithAssumedLine.add(scenario.file)
+      assumptionLines.push(ASSUMED_SOFTWARE_LINE)
+    }
+    // An operator's default scenarios have no file. They share their first steps, so a finding is printed in full once.
+    const related = scenario.file === '' ? earlier : []
+    const lines = formatOutcome({ ...outcome, warnings }, exitCode, related, flags)
+    printWithAssumptions(outcome, lines, assumptionLines)
   }
-  const search = async () => {
-    results = await runTaskAsync(driveSearch<unknown, RunRecording>(batch, name, pacer))
-    return runTaskAsync(batch.run('conclude', results, `${name}: judging the runs`))
-  }
-  let verdict: Awaited<ReturnType<typeof search>>
-  try {
-    verdict = await search()
-  } catch (error) {
-    return judgeError(error, finished)
-  }
-  if (verdict === undefined)
-    return { scenario: name, complete: false, ...judgeIncompleteSearch(results, 'the test was interrupted') }
-  const run =
-    results.find(({ result }) => result.inconclusive.length > 0) ?? (report === undefined ? undefined : results[0])
-  // Some reasons, such as a fault that never fires, are known only once all runs have been judged.
-  const hasOwnReason = run?.result.inconclusive.length !== 0
-  const shown = hasOwnReason ? run : { ...run, result: { ...run.result, inconclusive: verdict.inconclusive } }
-  const token =
-    verdict.failures[0]?.token ?? (shown && (await runTaskAsync(batch.run('record', shown, `${name}: recording`))))
-  // If generated faults have fired, the token is that of a later run.
-  const script = results.find(({ result }) => result.faults.length === 0)?.script
-  const ofModel = scenario.finishPath?.(results.map(({ result }) => result)) ?? []
-  const outcome: ScenarioOutcome = { scenario: name, complete: true, ...verdict, token, script }
-  return addWarnings(outcome, ofModel, getWarningLevels(scenario))
-}
-
-/** Turns the error that has ended a test into its outcome, or throws the error to end the command. */
-type ErrorJudge = (error: unknown, finished: readonly RecordedJobResult[]) => ScenarioOutcome
-
-function createErrorJudge(scenario: LoadedScenario, scenarios: readonly LoadedScenario[]): ErrorJudge {
-  return (error, finished) => {
-    const { exitCode, message, isOfOneTest } = describeError(error)
-    const isOneTestOfSeveral = isOfOneTest && scenarios.length > 1
-    // Operator runs are slow, so the finished ones are still reported after an error such as a timeout.
-    const hasOperatorResults =
-      scenario.operatorCommand !== undefined && (finished.length > 0 || scenario !== scenarios[0])
-    if (exitCode === EXIT_CODES.internal || !(isOneTestOfSeveral || hasOperatorResults)) throw error
-    return { scenario: scenario.name, complete: false, ...judgeIncompleteSearch(finished, message) }
-  }
-}
-
-/** Returns the verdict of a search that ended early. Each failure has the faults and token of the first run that showed it. */
-function judgeIncompleteSearch(
-  results: readonly Pick<RecordedJobResult, 'result' | 'token'>[],
-  message: string,
-): Verdict {
-  const runs = results.map(({ result, token }) => ({
-    ...result,
-    requirements: [],
-    failures: result.failures.map((failure) => ({ ...failure, faults: result.faults, token })),
-  }))
-  const verdict = judge(runs, { inconclusive: [createDiagnostic({ kind: 'coverage', property: 'runs', message })] })
-  const groups = groupBy(verdict.failures, (failure) => getHarmKey({ failures: [failure] }))
-  return { ...verdict, failures: groups.map(([first]) => first) }
 }
 
 function formatCounts({ coverage, realCluster }: Verdict): string {

@@ -1,4 +1,12 @@
-/** Why a pod is not scheduled, not ready or not gone. What its containers connect to is left to `workloads.ts`. */
+/**
+ * Explains why a pod is not scheduled, not ready or not gone, for example when a wait times out:
+ *
+ *     kube-scheduler finds no node for Pod default/web: 0/3 nodes are available: 3 Insufficient cpu.
+ *     Pod default/web asks for cpu=64
+ *
+ * `diagnosePodStatus` is the entry point. It returns a list of blockers, each of which is one such line, with the main
+ * cause first. What the pod's containers connect to is left to `workloads.ts`.
+ */
 
 import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
 import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
@@ -39,30 +47,9 @@ export const MISSING_OBJECT_HINT =
 /** These reasons only say that the kubelet is at work. */
 export const STARTING_REASONS = new Set(['ContainerCreating', 'PodInitializing'])
 
-const block = (reason: BlockerReason, object: Pod, message: string): Blocker[] => [{ reason, object, message }]
-
-export const isAboutContainer = ({ involvedObject }: Event, container: string): boolean =>
-  involvedObject.fieldPath?.endsWith(`{${container}}`) === true
-
 export type ContainerStatus = ReturnType<typeof getContainerStatuses>[number]
 
-const findContainer = ({ spec }: Pod, name: string) => listContainers(spec).find((each) => each.name === name)
-
-/** A run counts as longer than the previous one only beyond this margin, because statuses lag and are in seconds. */
-const RUN_MARGIN_MS = 10_000
-
-/** Whether a container has run for twice as long as before its last exit, which then says nothing about the present. */
-export function hasOutlastedExit({ state, lastState }: ContainerStatus, nowMs: number): boolean {
-  const since = state?.running?.startedAt
-  if (!since) return false
-  const { startedAt, finishedAt, reason } = lastState?.terminated ?? {}
-  // A run that never began, or that ended with its node, has no duration to repeat.
-  const hasDuration = startedAt && finishedAt && reason !== 'StartError' && reason !== 'Unknown'
-  const previousMs = hasDuration ? parseTime(finishedAt) - parseTime(startedAt) : 0
-  return nowMs - parseTime(since) > 2 * previousMs + RUN_MARGIN_MS
-}
-
-/** Returns nothing for a pod that is ready or has succeeded. */
+/** Returns what blocks a pod, or an empty list if the pod is ready or has succeeded. */
 export function diagnosePodStatus(reader: DiagnosisReader, pod: Pod): Blocker[] {
   const problem = findPodProblem(pod)
   if (problem === undefined) return []
@@ -80,6 +67,7 @@ export function diagnosePodStatus(reader: DiagnosisReader, pod: Pod): Blocker[] 
       ...describeCrash(reader, pod),
     ]
   }
+  // A pod that has an IP address is past the point at which it needs its ResourceClaims.
   const claimProblem = pod.status?.podIP
     ? undefined
     : findResourceClaimProblem(pod, (claim) => reader.get(RESOURCE_CLAIMS, claim, pod.metadata.namespace))
@@ -158,6 +146,7 @@ function describeVolumeNodes(reader: DiagnosisReader, pod: Pod, claimName: strin
   return [`${subject} can be used only on ${places}`]
 }
 
+/** Lists what a pod requires of its node, such as `cpu=64` or `host port 80`. */
 function listConstraints({ spec }: Pod): string[] {
   const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {}
   const requests = (spec.resources?.requests ? [spec] : spec.containers)
@@ -244,6 +233,7 @@ function diagnoseContainers(reader: DiagnosisReader, pod: Pod): Blocker[] {
   const statuses = listBlockingContainers(pod)
   const [first] = statuses
   const hasStatuses = getContainerStatuses(pod).length > 0
+  // If no container blocks the pod, either its containers are up, or the kubelet has not reported on them yet.
   const isRunning = first === undefined ? hasStatuses : first.state?.running !== undefined
   const hints = isRunning ? [] : adviseOnMissingObjects(reader, pod)
   if (first === undefined) {
@@ -338,4 +328,25 @@ function describeProbe(reader: DiagnosisReader, pod: Pod, status: ContainerStatu
     event.message?.toLowerCase().startsWith(kind) === true
   const delay = probe.initialDelaySeconds ? ` (initialDelaySeconds: ${probe.initialDelaySeconds})` : ''
   return [describeEvent(reader, [pod], isFailure) ?? `${subject} has not passed yet${delay}`]
+}
+
+const block = (reason: BlockerReason, object: Pod, message: string): Blocker[] => [{ reason, object, message }]
+
+export const isAboutContainer = ({ involvedObject }: Event, container: string): boolean =>
+  involvedObject.fieldPath?.endsWith(`{${container}}`) === true
+
+const findContainer = ({ spec }: Pod, name: string) => listContainers(spec).find((each) => each.name === name)
+
+/** A run counts as longer than the previous one only beyond this margin, because statuses lag and are in seconds. */
+const RUN_MARGIN_MS = 10_000
+
+/** Whether a container has run for twice as long as before its last exit, which then says nothing about the present. */
+export function hasOutlastedExit({ state, lastState }: ContainerStatus, nowMs: number): boolean {
+  const since = state?.running?.startedAt
+  if (!since) return false
+  const { startedAt, finishedAt, reason } = lastState?.terminated ?? {}
+  // A run that never began, or that ended with its node, has no duration to repeat.
+  const hasDuration = startedAt && finishedAt && reason !== 'StartError' && reason !== 'Unknown'
+  const previousMs = hasDuration ? parseTime(finishedAt) - parseTime(startedAt) : 0
+  return nowMs - parseTime(since) > 2 * previousMs + RUN_MARGIN_MS
 }

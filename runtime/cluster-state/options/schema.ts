@@ -1,6 +1,10 @@
 /**
- * The schema of the cluster options. To add an option, add an entry: its type, default and validation follow, and its
- * doc comment becomes its description in editors, the API reference and the JSON Schema.
+ * The schema of the options of `createCluster`. The options are the entries of `clusterFieldsSchema`, in the second half
+ * of this file. The schemas of their values come first, because they must exist when that object is built.
+ *
+ * To add an option, add an entry. For example, `controlPlanes: v.optional(wholeNumber(1, 100), 1)` gives that option
+ * its type, its validation and its default of 1. The entry's doc comment becomes its description in editors, the API
+ * reference and the JSON Schema.
  */
 
 import * as v from 'valibot'
@@ -45,6 +49,7 @@ import { apiObjectSchema, customResourceSchema } from './api-options.ts'
 import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema, type ResolvedNodePool } from './node-options.ts'
 import { featureGatesSchema, kubernetesVersionSchema } from './version-options.ts'
 
+/** 9999-12-31T23:59:59Z. Kubernetes writes timestamps with a year of four digits. */
 const LAST_RFC_3339_TIME_MS = 253_402_300_799_000
 
 const toEpochMs = (time: string | number): number => (typeof time === 'number' ? time : parseTime(time))

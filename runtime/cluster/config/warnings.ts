@@ -1,4 +1,12 @@
-/** The table of all warnings that a test can get, and the option `warnings`. `npm run update` makes a page of the table. */
+/**
+ * The table of all warnings that a test can get, and the option `warnings`, which says what to do about each of them.
+ *
+ * A warning has an ID, which is a key of `WARNINGS` and may have a subject after a colon, as in `unseen-step:restart`.
+ * With `warnings: { '*': 'fail', 'unseen-step': 'off' }`, `getWarningLevel` returns `'off'` for that ID, and `'fail'`
+ * for `regression`. The code that detects a problem writes the warning's message. The table holds only the general
+ * explanation, from which `npm run update` generates docs/reference/warnings.md.
+ */
+
 import * as v from 'valibot'
 import { findSimilarName } from '#actor-model/base/nearest'
 import { mapOf, oneOf } from '#base/schema'
@@ -420,6 +428,7 @@ export function mergeWarningLevels(...sources: readonly (WarningLevels | undefin
   return given.length > 1 ? Object.assign({}, ...given) : given[0]
 }
 
+/** Returns the level of the most specific entry that matches the ID. */
 export function getWarningLevel(levels: WarningLevels | undefined, id: WarningId): WarningLevel {
   const name = parseWarningId(id).name as WarningName
   return levels?.[id] ?? levels?.[name] ?? levels?.['*'] ?? 'warn'

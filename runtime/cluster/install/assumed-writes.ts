@@ -1,6 +1,18 @@
 /**
- * Creates a placeholder for a Secret or ConfigMap once a program that may write it has run, such as a hook that makes a
- * certificate. See docs/decisions/0062-unknown-programs-write-placeholders.md.
+ * Creates a placeholder for a Secret or ConfigMap once a program that may write it has run.
+ *
+ * For example, the chart of ingress-nginx has a hook that makes a certificate and stores it in a Secret, which the
+ * controller's pod mounts. The simulator does not run the hook's image, so the Secret would never appear. Instead:
+ *
+ * 1. A command that installs manifests calls `expect`. That notes each object that the manifests use but lack, with
+ *    the workloads that may write it, which are called its writers.
+ * 2. At each new revision of etcd, `settleIfWritten` looks for the object's author: a container of a writer that has
+ *    run unknown code, was given the object's name, and has a token and the RBAC permission to create the object.
+ * 3. If there is an author, the placeholder is created and an assumption is recorded. Otherwise the obstacle is noted,
+ *    so that a wait that times out can explain it.
+ *
+ * An expected write is pending until it is settled, either by a placeholder or because the object came from elsewhere.
+ * See docs/decisions/0062-unknown-programs-write-placeholders.md.
  */
 
 import { groupBy, groupToMap } from '#actor-model/base/collections'
@@ -88,6 +100,7 @@ interface UnknownRun {
   readonly names: readonly GivenName[]
 }
 
+/** The container that is assumed to have written an object. */
 interface Author {
   /** The workload, as `Kind/namespace/name`. */
   readonly writer: string
@@ -109,23 +122,6 @@ interface SettledNote {
   readonly assumed?: AssumedWrite
 }
 
-const hadSucceeded = ({ metadata, status }: Pod, revision: number): boolean =>
-  status?.phase === 'Succeeded' && Number(metadata.resourceVersion) <= revision
-
-/** The test may have given the live object values of its own, which a patch must leave. */
-function omitKeysOf(live: ApiObject, { resource, object }: ManifestObject): ApiObject {
-  const { apiVersion, kind, metadata } = object
-  const keys = getKeys(object).filter((key) => !getKeys(live).includes(key))
-  return addKeys({ resource, object: { apiVersion, kind, metadata } }, keys).object
-}
-
-function describePlaceholder(placeholder: ManifestObject): string {
-  const id = getManifestId(placeholder)
-  const keys = getKeys(placeholder.object)
-  if (keys.length === 0) return id
-  return `${id} with the ${keys.length === 1 ? 'key' : 'keys'} ${keys.join(', ')}`
-}
-
 export class AssumedWrites {
   private readonly cluster: InstallTarget
   private readonly system: ActorSystem
@@ -139,6 +135,7 @@ export class AssumedWrites {
     this.observeWhilePending()
   }
 
+  /** Lists the placeholders that have been assumed so far, with their authors. */
   list(): AssumedWrite[] {
     return this.readNotes<SettledNote>(SETTLED_TOPIC).flatMap(({ assumed }) => assumed ?? [])
   }
@@ -200,6 +197,7 @@ export class AssumedWrites {
     this.expect([...new Map(manifests.map((each) => [getManifestId(each), each])).values()])
   }
 
+  /** Notes a pending write, unless an earlier command has noted the same one. */
   private expectWrite(write: ExpectedWrite, manifests: readonly ManifestObject[]): void {
     const { placeholder, writers } = write
     const named = manifests
@@ -212,7 +210,8 @@ export class AssumedWrites {
     })
     this.noteObstacles(placeholder, obstacles)
     const namedWriters = named.map((each) => toWriter(each).id)
-    if (this.listPending().some((note) => deepEqual([note.write, note.namedWriters], [write, namedWriters]))) return
+    const isSameWrite = (note: ExpectedNote) => deepEqual([note.write, note.namedWriters], [write, namedWriters])
+    if (this.listPending().some(isSameWrite)) return
     const key = String(this.readNotes(EXPECTED_TOPIC).length)
     const wasDeleted = this.wasDeleted(placeholder)
     const endedContainers = wasDeleted ? this.listEndedContainers(write) : []
@@ -226,36 +225,7 @@ export class AssumedWrites {
     })
   }
 
-  private findEarlierHook({ placeholder, writers }: ExpectedWrite): Author | undefined {
-    const hash = this.hashObject(placeholder)
-    const authors = this.readNotes<HookNote>(HOOK_TOPIC)
-      .filter(({ author, hashes }) => hashes.includes(hash) && writers.some((each) => isWriterId(author.writer, each)))
-      .map(({ author }) => author)
-    return authors.find((each) => each.isNamedAsObject) ?? authors[0]
-  }
-
-  /** The hash includes the UID of the namespace, with which the object would have been deleted. */
-  private hashObject({ resource, object: { metadata } }: ManifestObject): number {
-    const namespace = this.cluster.reader.find('namespaces', metadata.namespace ?? 'default')
-    return hashRevisionData([resource, namespace?.metadata.uid ?? '', metadata.name], 0)
-  }
-
-  /** Lists the absent objects of a namespace that a container is told of, and may create. */
-  private listWritable(writer: PossibleWriter, names: readonly GivenName[], namespace: string): WritableObject[] {
-    const { rules } = this.getRules(writer, namespace)
-    // A mounted file may have a hundred thousand words.
-    const usesByName = groupToMap(names, ({ name }) => name)
-    const listUses = ({ object }: ManifestObject) => usesByName.get(object.metadata.name) ?? []
-    const words = new Set([...usesByName.keys(), ...rules.flatMap(({ resourceNames = [] }) => resourceNames)])
-    words.delete('')
-    return [...words]
-      .map((name) => ({ metadata: { name, namespace } }) as ApiObject)
-      .flatMap((object) => WRITTEN_RESOURCES.map((resource) => ({ resource, object })))
-      .filter((each) => allowsCreation(rules, each) && isGivenName(listUses(each), rules, each))
-      .filter((each) => !findOtherNamespace(listUses(each), each.object) && !findLive(this.cluster, each))
-      .map((each) => ({ ...each, isNamedAsObject: isNamedAsObject(listUses(each), rules, each) }))
-  }
-
+  /** Observes the clock if a write is pending, and stops observing if none is. */
   private observeWhilePending(): void {
     if (this.listPending().length === 0) {
       this.stopObserving?.()
@@ -315,6 +285,95 @@ export class AssumedWrites {
     return undefined
   }
 
+  /** Finds a container of the writer that could have created the object. If there is none, this notes the obstacle. */
+  private findWritingContainer(writer: PossibleWriter, note: ExpectedNote): Author | undefined {
+    const { placeholder } = note.write
+    const { rules } = this.getRules(writer, placeholder.object.metadata.namespace)
+    const mayCreate = allowsCreation(rules, placeholder)
+    const isCandidate = mayCreate || writer.isHook || note.namedWriters.includes(writer.id)
+    if (!isCandidate) return undefined
+    // A right that the release grants after its hook has ended comes too late. Other workloads would try again.
+    const pods = this.listPods(writer).filter((pod) => !writer.isHook || !hadSucceeded(pod, this.revision))
+    let obstacle: WriteObstacle | undefined
+    for (const pod of pods) {
+      for (const { id, origin, names } of this.listUnknownRuns(pod)) {
+        if (note.endedContainers.includes(id)) continue
+        if (!isGivenName(names, rules, placeholder)) {
+          if (writer.isHook && mayCreate) obstacle ??= { reason: 'NoName', message: 'it has run without that name' }
+          continue
+        }
+        obstacle = this.findObstacle(writer, pod, names, placeholder)
+        if (obstacle !== undefined) continue
+        const isNamed = isNamedAsObject(names, rules, placeholder)
+        return { writer: origin.object, field: origin.field, isHook: writer.isHook, isNamedAsObject: isNamed }
+      }
+    }
+    const known = listWriteObstacles(this.system, getManifestId(placeholder))
+    if (pods.length === 0) {
+      const lackedRight = known.some((each) => each.writer === writer.id && each.reason === 'NoRight')
+      const gotRightTooLate = writer.isHook && lackedRight && mayCreate
+      // Otherwise the writer's last obstacle stays in force, although its pods are gone.
+      if (!gotRightTooLate) return undefined
+      const message =
+        'it got the RBAC permission to create that object only after it had ended, because its role or binding is not an earlier hook'
+      obstacle = { reason: 'LateRight', message }
+    }
+    const others = known.filter((each) => each.writer !== writer.id)
+    this.noteObstacles(placeholder, obstacle ? [...others, { ...obstacle, writer: writer.id }] : others)
+    return undefined
+  }
+
+  /** Returns what keeps a container that was given the object's name from creating the object, if anything does. */
+  private findObstacle(
+    writer: PossibleWriter,
+    pod: Pod,
+    names: readonly GivenName[],
+    placeholder: ManifestObject,
+  ): WriteObstacle | undefined {
+    const { reader } = this.cluster
+    const { namespace } = placeholder.object.metadata
+    const other = findOtherNamespace(names, placeholder.object)
+    if (other !== undefined) return { reason: 'OtherNamespace', message: `with the namespace ${other}` }
+    if (!hasToken(pod)) return { reason: 'NoToken', message: 'its pod has no token (see automountServiceAccountToken)' }
+    const { rules, missing } = this.getRules(writer, namespace)
+    if (allowsCreation(rules, placeholder)) return undefined
+    const bindings = [
+      ...reader.list('rolebindings', namespace),
+      ...reader.list('clusterrolebindings'),
+    ] as rbac.RoleBinding[]
+    return { reason: 'NoRight', message: describeMissingRight(writer, placeholder.resource, bindings, missing) }
+  }
+
+  private findEarlierHook({ placeholder, writers }: ExpectedWrite): Author | undefined {
+    const hash = this.hashObject(placeholder)
+    const authors = this.readNotes<HookNote>(HOOK_TOPIC)
+      .filter(({ author, hashes }) => hashes.includes(hash) && writers.some((each) => isWriterId(author.writer, each)))
+      .map(({ author }) => author)
+    return authors.find((each) => each.isNamedAsObject) ?? authors[0]
+  }
+
+  /** The hash includes the UID of the namespace, with which the object would have been deleted. */
+  private hashObject({ resource, object: { metadata } }: ManifestObject): number {
+    const namespace = this.cluster.reader.find('namespaces', metadata.namespace ?? 'default')
+    return hashRevisionData([resource, namespace?.metadata.uid ?? '', metadata.name], 0)
+  }
+
+  /** Lists the absent objects of a namespace that a container is told of, and may create. */
+  private listWritable(writer: PossibleWriter, names: readonly GivenName[], namespace: string): WritableObject[] {
+    const { rules } = this.getRules(writer, namespace)
+    // A mounted file may have a hundred thousand words.
+    const usesByName = groupToMap(names, ({ name }) => name)
+    const listUses = ({ object }: ManifestObject) => usesByName.get(object.metadata.name) ?? []
+    const words = new Set([...usesByName.keys(), ...rules.flatMap(({ resourceNames = [] }) => resourceNames)])
+    words.delete('')
+    return [...words]
+      .map((name) => ({ metadata: { name, namespace } }) as ApiObject)
+      .flatMap((object) => WRITTEN_RESOURCES.map((resource) => ({ resource, object })))
+      .filter((each) => allowsCreation(rules, each) && isGivenName(listUses(each), rules, each))
+      .filter((each) => !findOtherNamespace(listUses(each), each.object) && !findLive(this.cluster, each))
+      .map((each) => ({ ...each, isNamedAsObject: isNamedAsObject(listUses(each), rules, each) }))
+  }
+
   private findEarlierWrite(placeholder: ManifestObject): AssumedWrite | undefined {
     return this.list().find((each) => getManifestId(each.placeholder) === getManifestId(placeholder))
   }
@@ -364,61 +423,6 @@ export class AssumedWrites {
     })
   }
 
-  /** If the writer has no such container, this notes why. */
-  private findWritingContainer(writer: PossibleWriter, note: ExpectedNote): Author | undefined {
-    const { placeholder } = note.write
-    const { rules } = this.getRules(writer, placeholder.object.metadata.namespace)
-    const mayCreate = allowsCreation(rules, placeholder)
-    if (!mayCreate && !writer.isHook && !note.namedWriters.includes(writer.id)) return undefined
-    // A right that the release grants after its hook has ended comes too late. Other workloads would try again.
-    const pods = this.listPods(writer).filter((pod) => !writer.isHook || !hadSucceeded(pod, this.revision))
-    let obstacle: WriteObstacle | undefined
-    for (const pod of pods) {
-      for (const { id, origin, names } of this.listUnknownRuns(pod)) {
-        if (note.endedContainers.includes(id)) continue
-        if (!isGivenName(names, rules, placeholder)) {
-          if (writer.isHook && mayCreate) obstacle ??= { reason: 'NoName', message: 'it has run without that name' }
-          continue
-        }
-        obstacle = this.findObstacle(writer, pod, names, placeholder)
-        if (obstacle !== undefined) continue
-        const isNamed = isNamedAsObject(names, rules, placeholder)
-        return { writer: origin.object, field: origin.field, isHook: writer.isHook, isNamedAsObject: isNamed }
-      }
-    }
-    const known = listWriteObstacles(this.system, getManifestId(placeholder))
-    if (pods.length === 0) {
-      const lackedRight = known.some((each) => each.writer === writer.id && each.reason === 'NoRight')
-      if (!writer.isHook || !lackedRight || !mayCreate) return undefined
-      const message =
-        'it got the RBAC permission to create that object only after it had ended, because its role or binding is not an earlier hook'
-      obstacle = { reason: 'LateRight', message }
-    }
-    const others = known.filter((each) => each.writer !== writer.id)
-    this.noteObstacles(placeholder, obstacle ? [...others, { ...obstacle, writer: writer.id }] : others)
-    return undefined
-  }
-
-  private findObstacle(
-    writer: PossibleWriter,
-    pod: Pod,
-    names: readonly GivenName[],
-    placeholder: ManifestObject,
-  ): WriteObstacle | undefined {
-    const { reader } = this.cluster
-    const { namespace } = placeholder.object.metadata
-    const other = findOtherNamespace(names, placeholder.object)
-    if (other !== undefined) return { reason: 'OtherNamespace', message: `with the namespace ${other}` }
-    if (!hasToken(pod)) return { reason: 'NoToken', message: 'its pod has no token (see automountServiceAccountToken)' }
-    const { rules, missing } = this.getRules(writer, namespace)
-    if (allowsCreation(rules, placeholder)) return undefined
-    const bindings = [
-      ...reader.list('rolebindings', namespace),
-      ...reader.list('clusterrolebindings'),
-    ] as rbac.RoleBinding[]
-    return { reason: 'NoRight', message: describeMissingRight(writer, placeholder.resource, bindings, missing) }
-  }
-
   private noteObstacles(placeholder: ManifestObject, unsorted: ObstaclesNote['obstacles']): void {
     const object = getManifestId(placeholder)
     const obstacles = unsorted.toSorted((a, b) => (a.writer < b.writer ? -1 : 1))
@@ -461,4 +465,21 @@ export class AssumedWrites {
   private writeNote(topic: string, key: string, value: ExpectedNote | SettledNote | HookNote | ObstaclesNote): void {
     this.system.operate({ op: 'diagnose', note: { do: 'note', topic, key, value } })
   }
+}
+
+const hadSucceeded = ({ metadata, status }: Pod, revision: number): boolean =>
+  status?.phase === 'Succeeded' && Number(metadata.resourceVersion) <= revision
+
+/** The test may have given the live object values of its own, which a patch must leave. */
+function omitKeysOf(live: ApiObject, { resource, object }: ManifestObject): ApiObject {
+  const { apiVersion, kind, metadata } = object
+  const keys = getKeys(object).filter((key) => !getKeys(live).includes(key))
+  return addKeys({ resource, object: { apiVersion, kind, metadata } }, keys).object
+}
+
+function describePlaceholder(placeholder: ManifestObject): string {
+  const id = getManifestId(placeholder)
+  const keys = getKeys(placeholder.object)
+  if (keys.length === 0) return id
+  return `${id} with the ${keys.length === 1 ? 'key' : 'keys'} ${keys.join(', ')}`
 }
