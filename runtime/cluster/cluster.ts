@@ -1,4 +1,14 @@
-/** The `Cluster` class: the public face of the modules in this folder. */
+/**
+ * The `Cluster` class, which is the object that a test works with:
+ *
+ *     const cluster = createCluster({ manifests: 'k8s/' })
+ *     cluster.kubectl.scale('deployment/web', 3)
+ *     cluster.runUntil((c) => c.deployment('web').availableReplicas === 3)
+ *
+ * The class holds the public documentation and almost no logic. A method checks its arguments, because scripts run
+ * without a type check, and calls a module of this folder or a query of `cluster-state`. A call that is wrapped in
+ * `awaitPrecondition` is repeated if a random fault has made it fail, for example by powering off the host that it needs.
+ */
 
 import type { Observable, SchedulerLike } from 'rxjs'
 import type { AnyActorLogic, AnyStateMachine, InputFrom } from 'xstate'

@@ -1,4 +1,14 @@
-/** Follows a workload to its pods, a pod to the Service that it connects to, and a Service to its workload again. */
+/**
+ * Explains why a workload, a pod or a Service is not ready, by following what each of them waits for.
+ *
+ * For example, the Deployment `web` waits for its pod, whose container cannot connect to the Service `db`, whose only
+ * pod is not scheduled. `diagnoseWorkload` then calls `diagnosePod`, which calls `diagnoseService`, which calls
+ * `diagnosePod` again. Each adds its blockers, which are the lines of the explanation, so the root cause comes last.
+ *
+ * `dependents` lists the objects that have led to the present one, so that a cycle is reported and not followed. The
+ * problems that a pod's own status shows are left to `pods.ts`.
+ */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { findNearestName } from '#base/collections/nearest'
@@ -45,12 +55,7 @@ import {
   wasKilledByProbe,
 } from './pods.ts'
 
-/** Finds the first pod that has a problem. One that has failed, such as an evicted one, yields to its replacement. */
-export function findBlockingPod(pods: readonly Pod[]): Pod | undefined {
-  const unready = pods.filter((pod) => findPodProblem(pod) !== undefined)
-  return unready.find((pod) => pod.status?.phase !== 'Failed' && !isTerminating(pod)) ?? unready[0]
-}
-
+/** Returns the workload's problem, followed by its cause: a pod that cannot be created, or one pod that is not ready. */
 export function diagnoseWorkload(reader: DiagnosisReader, workload: Workload, dependents: Dependents = []): Blocker[] {
   const { object, problem, members, pods } = workload
   if (object.kind === 'Pod') return diagnosePod(reader, object as Pod, dependents)
@@ -77,6 +82,74 @@ export function diagnoseWorkload(reader: DiagnosisReader, workload: Workload, de
   if (blockers.length > 0) return [...summary, ...retry, ...blockers]
   const wait = describeMinReadyWait(object, pods) ?? describeEvent(reader, controllers)
   return [...summary, ...retry, ...toDetails(object, wait)]
+}
+
+/** Returns what the pod's status shows, followed by the connection that holds up its container, if there is one. */
+export function diagnosePod(reader: DiagnosisReader, pod: Pod, dependents: Dependents = []): Blocker[] {
+  const cycle = findCycle(pod, dependents)
+  if (cycle !== undefined) return cycle
+  const blockers = diagnosePodStatus(reader, pod)
+  const reason = blockers[0]?.reason
+  if (reason === 'PodFailed') return [...blockers, ...diagnoseAttempts(reader, [pod], dependents)]
+  const [status] = listBlockingContainers(pod)
+  const awaitsContainer = reason === 'InitContainerRunning' || reason === 'ContainerNotReady'
+  if (!awaitsContainer || status?.containerID === undefined) return blockers
+  // No connection can make such a probe pass.
+  const isProbeInvalid = status.state?.running && findPendingProbe(pod, status)?.undeclaredPort !== undefined
+  if (isProbeInvalid) return blockers
+  const container = toContainerAddress(pod, status.containerID)
+  const pending = reason === 'InitContainerRunning' ? reader.findPendingConnection(container) : undefined
+  const connection = pending ?? findBlockingConnection(reader, pod, status)
+  if (connection === undefined) {
+    if (hasOutlastedExit(status, reader.nowMs)) return blockers
+    return [...blockers, ...diagnoseProbeKill(reader, pod, status, dependents)]
+  }
+  const client = { pod, name: status.name, isWaiting: pending !== undefined }
+  return [...blockers, ...diagnoseConnection(reader, client, connection, dependents)]
+}
+
+/** Returns nothing for a Service that has a ready endpoint for each port. */
+export function diagnoseService(reader: DiagnosisReader, object: Service, dependents: Dependents = []): Blocker[] {
+  const { selector, type, ports = [] } = object.spec ?? {}
+  const name = formatName(object)
+  const block = (reason: BlockerReason, message: string): Blocker[] => [{ reason, object, message }]
+  const readySlices = listEndpointSlices(reader, object).filter(({ endpoints }) =>
+    endpoints?.some(({ conditions }) => conditions?.ready !== false),
+  )
+  const unservedPort = ports.find(
+    (port) => !readySlices.some((slice) => slice.ports?.some((each) => (each.name ?? '') === (port.name ?? ''))),
+  )
+  const servesAllPorts = readySlices.length > 0 && unservedPort === undefined
+  if (type === 'ExternalName' || servesAllPorts) return []
+  if (selector === undefined)
+    return block('NoSelector', `${name} has no selector, and no EndpointSlice has addresses for it`)
+  const cycle = findCycle(object, dependents)
+  if (cycle !== undefined) return cycle
+  const path = [...dependents, object]
+  // A chart's test pod often has the labels of the Service that it has failed to reach.
+  const isFailedClient = (each: Pod) => each.status?.phase === 'Failed' && findCycle(each, dependents) !== undefined
+  const pods = listSelectedPods(reader, object).filter((each) => !isFailedClient(each))
+  const pod = findBlockingPod(pods.toReversed())
+  if (pods.length === 0) return diagnoseEmptySelection(reader, object, selector, path)
+  const portNames = pods
+    .flatMap(({ spec }) => spec.containers.flatMap((each) => each.ports ?? []))
+    .flatMap((each) => each.name ?? [])
+  const targetPort = unservedPort?.targetPort
+  if (typeof targetPort === 'string' && !portNames.includes(targetPort)) {
+    const nearest = findNearestName(targetPort, portNames)
+    const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`
+    return block('WrongTargetPort', `no pod of ${name} has a port named ${targetPort}, its targetPort${hint}`)
+  }
+  if (pods.some((each) => isReady(each) && !isTerminating(each)))
+    return block('EndpointsPending', `${name} selects ready pods, but they are not its endpoints yet`)
+  const blockers = pod === undefined ? [] : diagnosePod(reader, pod, path)
+  return [...block('NoReadyPods', `none of the pods that ${name} selects is ready`), ...blockers]
+}
+
+/** Finds the first pod that has a problem. One that has failed, such as an evicted one, yields to its replacement. */
+export function findBlockingPod(pods: readonly Pod[]): Pod | undefined {
+  const unready = pods.filter((pod) => findPodProblem(pod) !== undefined)
+  return unready.find((pod) => pod.status?.phase !== 'Failed' && !isTerminating(pod)) ?? unready[0]
 }
 
 /**
@@ -145,6 +218,7 @@ export function findFailedWebhook(reader: DiagnosisReader, message: string) {
   return undefined
 }
 
+/** Diagnoses a pod that a controller could not create. If a webhook was unreachable, this goes on to its Service. */
 function diagnoseRejection(reader: DiagnosisReader, controllers: readonly ApiObject[], path: Dependents): Blocker[] {
   const rejection = reader.findRejection(controllers)
   if (rejection === undefined) return []
@@ -186,29 +260,6 @@ const toMissingService = (object: ApiObject, namespace: string, name: string): B
   message: `there is no Service ${namespace}/${name}`,
 })
 
-export function diagnosePod(reader: DiagnosisReader, pod: Pod, dependents: Dependents = []): Blocker[] {
-  const cycle = findCycle(pod, dependents)
-  if (cycle !== undefined) return cycle
-  const blockers = diagnosePodStatus(reader, pod)
-  const reason = blockers[0]?.reason
-  if (reason === 'PodFailed') return [...blockers, ...diagnoseAttempts(reader, [pod], dependents)]
-  const [status] = listBlockingContainers(pod)
-  const awaitsContainer = reason === 'InitContainerRunning' || reason === 'ContainerNotReady'
-  if (!awaitsContainer || status?.containerID === undefined) return blockers
-  // No connection can make such a probe pass.
-  const isProbeInvalid = status.state?.running && findPendingProbe(pod, status)?.undeclaredPort !== undefined
-  if (isProbeInvalid) return blockers
-  const container = toContainerAddress(pod, status.containerID)
-  const pending = reason === 'InitContainerRunning' ? reader.findPendingConnection(container) : undefined
-  const connection = pending ?? findBlockingConnection(reader, pod, status)
-  if (connection === undefined) {
-    if (hasOutlastedExit(status, reader.nowMs)) return blockers
-    return [...blockers, ...diagnoseProbeKill(reader, pod, status, dependents)]
-  }
-  const client = { pod, name: status.name, isWaiting: pending !== undefined }
-  return [...blockers, ...diagnoseConnection(reader, client, connection, dependents)]
-}
-
 /** Diagnoses the connection behind the probe that has killed a container's previous run. */
 export function diagnoseProbeKill(
   reader: DiagnosisReader,
@@ -223,6 +274,9 @@ export function diagnoseProbeKill(
     ? []
     : diagnoseConnection(reader, { pod, name, isEarlier: true }, connection, dependents)
 }
+
+/** The exit codes after SIGKILL and SIGTERM. */
+const KILLED_EXIT_CODES = new Set([137, 143])
 
 /** Finds the failed connection that holds up a running container, or that has ended one. */
 function findBlockingConnection(
@@ -317,9 +371,6 @@ function diagnoseDestination(
   return endpoints.length > 0 ? endpoints : diagnoseRefusal(service, connection)
 }
 
-/** The exit codes after SIGKILL and SIGTERM. */
-const KILLED_EXIT_CODES = new Set([137, 143])
-
 /** Finds a Service by its IP address or, if it is headless and so has no record without endpoints, by its name. */
 function findConnectedService(reader: DiagnosisReader, { ip, failure }: FailedConnection): Service | undefined {
   return reader.list('services').find(({ metadata, spec }) => {
@@ -358,45 +409,8 @@ export function describeUndeclaredPorts(reader: DiagnosisReader, service: Servic
     )
 }
 
-/** Returns nothing for a Service that has a ready endpoint for each port. */
-export function diagnoseService(reader: DiagnosisReader, object: Service, dependents: Dependents = []): Blocker[] {
-  const { selector, type, ports = [] } = object.spec ?? {}
-  const name = formatName(object)
-  const block = (reason: BlockerReason, message: string): Blocker[] => [{ reason, object, message }]
-  const serving = listEndpointSlices(reader, object).filter(({ endpoints }) =>
-    endpoints?.some(({ conditions }) => conditions?.ready !== false),
-  )
-  const unserved = ports.find(
-    (port) => !serving.some((slice) => slice.ports?.some((each) => (each.name ?? '') === (port.name ?? ''))),
-  )
-  if (type === 'ExternalName' || (serving.length > 0 && unserved === undefined)) return []
-  if (selector === undefined)
-    return block('NoSelector', `${name} has no selector, and no EndpointSlice has addresses for it`)
-  const cycle = findCycle(object, dependents)
-  if (cycle !== undefined) return cycle
-  const path = [...dependents, object]
-  // A chart's test pod often has the labels of the Service that it has failed to reach.
-  const isFailedClient = (each: Pod) => each.status?.phase === 'Failed' && findCycle(each, dependents) !== undefined
-  const pods = listSelectedPods(reader, object).filter((each) => !isFailedClient(each))
-  const pod = findBlockingPod(pods.toReversed())
-  if (pods.length === 0) return diagnoseBackend(reader, object, selector, path)
-  const portNames = pods
-    .flatMap(({ spec }) => spec.containers.flatMap((each) => each.ports ?? []))
-    .flatMap((each) => each.name ?? [])
-  const targetPort = unserved?.targetPort
-  if (typeof targetPort === 'string' && !portNames.includes(targetPort)) {
-    const nearest = findNearestName(targetPort, portNames)
-    const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`
-    return block('WrongTargetPort', `no pod of ${name} has a port named ${targetPort}, its targetPort${hint}`)
-  }
-  if (pods.some((each) => isReady(each) && !isTerminating(each)))
-    return block('EndpointsPending', `${name} selects ready pods, but they are not its endpoints yet`)
-  const blockers = pod === undefined ? [] : diagnosePod(reader, pod, path)
-  return [...block('NoReadyPods', `none of the pods that ${name} selects is ready`), ...blockers]
-}
-
 /** Finds why a Service selects no pod. */
-function diagnoseBackend(
+function diagnoseEmptySelection(
   reader: DiagnosisReader,
   object: Service,
   matchLabels: Readonly<Record<string, string>>,

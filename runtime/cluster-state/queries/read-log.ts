@@ -1,4 +1,15 @@
-/** The values that a condition has read from API objects, and the write that changed them. */
+/**
+ * Records what a test's condition reads, so that a failure can show the values and the write that changed them.
+ *
+ * If `(c) => c.deployment('web').availableReplicas >= 2` turns false, the report has the line
+ *
+ *     It read:     Deployment default/web: availableReplicas = 1 (was 2)
+ *
+ * Each condition has a `ReadLog`, and is evaluated through its `record`. Meanwhile, the cluster's queries report what
+ * they return to the log's `on…` methods. After a failure, `describeFailure` gives the lines of the report, and
+ * `summarize` gives the objects that were read and the write that made the condition false. A "target" is the subject
+ * of one line: an object, a list, or something outside the API, such as traffic.
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import { formatObjectId } from '#api/assumptions/assumption'
@@ -64,6 +75,7 @@ interface LoggedRead extends ObjectRead {
   /** A later read has a greater position. */
   readonly position: number
 }
+/** A read of something other than an API object, such as the counters of traffic or the output of a command. */
 interface OtherRead {
   readonly describe: () => string
   readonly position: number
@@ -95,58 +107,6 @@ const MAX_TARGETS = 5
 const MAX_ITEM_LINES = 3
 /** Each failing run of a search traces its condition, and a proxy is about 50 times slower than its object. */
 const MAX_TRACES = 500
-
-/** Tells the running condition or script, if any, what the query of one object has returned. */
-export function reportQuery(
-  system: object,
-  info: ResourceInfo,
-  scope: string | undefined,
-  name: string,
-  value: unknown,
-  isExistenceTest = false,
-) {
-  const namespace = info.namespaced ? scope : undefined
-  reportObjectRead(system, { resource: info.name, namespace, name, field: 'object', value, isExistenceTest })
-}
-
-/** Tells the running condition or script, if any, what the query of a list has returned. */
-export function reportList(
-  system: object,
-  info: ResourceInfo,
-  { namespace: scope, selector }: Selection,
-  value: readonly ApiObject[],
-  isExistenceTest = false,
-) {
-  const namespace = info.namespaced ? scope : undefined
-  const resource = info.name
-  reportObjectRead(system, { resource, namespace, name: undefined, selector, field: 'items', value, isExistenceTest })
-}
-
-/** Returns the length of a list, whether an object exists, or else the value itself. */
-export function toShownValue({ field, value }: Pick<ObjectRead, 'field' | 'value'>): unknown {
-  if (Array.isArray(value)) return value.length
-  return field === 'object' ? value !== undefined : value
-}
-
-/** Names the result of `toShownValue`. */
-export function formatField({ field, value }: Pick<ObjectRead, 'field' | 'value'>): string {
-  if (Array.isArray(value)) return `${field}.length`
-  return field === 'object' ? 'exists' : field
-}
-
-export function formatTarget(
-  reader: ObjectReader,
-  { resource, namespace, name, selector }: Omit<ObjectRead, 'field' | 'value'>,
-): string {
-  if (name === undefined) {
-    const scope = namespace === undefined ? '' : ` in ${namespace}`
-    if (selector === undefined) return `the whole list of ${resource}${scope}`
-    return `the ${resource}${scope} that match ${selector.text}`
-  }
-  if (resource === WORKLOADS_RESOURCE) return `the workloads in ${namespace ?? 'all namespaces'}`
-  const kind = resource === RELEASE_RESOURCE ? resource : reader.resolve(resource).kind
-  return `${kind} ${toNamespacedKey(namespace, name)}`
-}
 
 export class ReadLog implements ObjectReadListener {
   countsAsUnready: NonNullable<ObjectReadListener['countsAsUnready']> = () => false
@@ -265,6 +225,7 @@ export class ReadLog implements ObjectReadListener {
     this.onOtherRead(description, describeResult)
   }
 
+  /** Returns what the last evaluation has read. Call `describeFailure` first, which finds the pod that the condition picked. */
   summarize(): ConditionReads {
     const named = this.listLatestFirst().filter(({ name }) => name !== undefined)
     const ids = named.flatMap((read) => this.listIds(read))
@@ -378,7 +339,7 @@ export class ReadLog implements ObjectReadListener {
     return this.addHeading([...lines, ...itemLines])
   }
 
-  /** Groups the reads of the last evaluation. The target that was read last is last. */
+  /** Groups the reads of the last evaluation by target, in the order in which the targets were last read. */
   private listTargets(): TargetReads[] {
     const reads = [...this.reads.values()].sort((a, b) => a.position - b.position)
     const objects = groupBy(reads, (read) => formatTarget(this.reader, read)).map((group) => {
@@ -419,6 +380,7 @@ export class ReadLog implements ObjectReadListener {
     return addLabel('It read', lines)
   }
 
+  /** Compares this evaluation's reads with those of the previous one, and notes which object has changed each value. */
   private recordWrites(revision: number): void {
     for (const read of [...this.reads.values()].sort((a, b) => b.position - a.position)) {
       const { key } = read
@@ -456,6 +418,58 @@ export class ReadLog implements ObjectReadListener {
   private getId({ resource, namespace, name = '' }: ObjectRead): string {
     return formatObjectId(this.reader.resolve(resource).kind, namespace === undefined ? { name } : { name, namespace })
   }
+}
+
+/** Tells the running condition or script, if any, what the query of one object has returned. */
+export function reportQuery(
+  system: object,
+  info: ResourceInfo,
+  scope: string | undefined,
+  name: string,
+  value: unknown,
+  isExistenceTest = false,
+) {
+  const namespace = info.namespaced ? scope : undefined
+  reportObjectRead(system, { resource: info.name, namespace, name, field: 'object', value, isExistenceTest })
+}
+
+/** Tells the running condition or script, if any, what the query of a list has returned. */
+export function reportList(
+  system: object,
+  info: ResourceInfo,
+  { namespace: scope, selector }: Selection,
+  value: readonly ApiObject[],
+  isExistenceTest = false,
+) {
+  const namespace = info.namespaced ? scope : undefined
+  const resource = info.name
+  reportObjectRead(system, { resource, namespace, name: undefined, selector, field: 'items', value, isExistenceTest })
+}
+
+/** Returns the length of a list, whether an object exists, or else the value itself. */
+export function toShownValue({ field, value }: Pick<ObjectRead, 'field' | 'value'>): unknown {
+  if (Array.isArray(value)) return value.length
+  return field === 'object' ? value !== undefined : value
+}
+
+/** Names the result of `toShownValue`. */
+export function formatField({ field, value }: Pick<ObjectRead, 'field' | 'value'>): string {
+  if (Array.isArray(value)) return `${field}.length`
+  return field === 'object' ? 'exists' : field
+}
+
+export function formatTarget(
+  reader: ObjectReader,
+  { resource, namespace, name, selector }: Omit<ObjectRead, 'field' | 'value'>,
+): string {
+  if (name === undefined) {
+    const scope = namespace === undefined ? '' : ` in ${namespace}`
+    if (selector === undefined) return `the whole list of ${resource}${scope}`
+    return `the ${resource}${scope} that match ${selector.text}`
+  }
+  if (resource === WORKLOADS_RESOURCE) return `the workloads in ${namespace ?? 'all namespaces'}`
+  const kind = resource === RELEASE_RESOURCE ? resource : reader.resolve(resource).kind
+  return `${kind} ${toNamespacedKey(namespace, name)}`
 }
 
 /** Identifies what was read, whatever its value is. */

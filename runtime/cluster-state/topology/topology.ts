@@ -1,6 +1,14 @@
 /**
- * The hosts of a cluster and their processes, as kubeadm lays them out. A control plane host runs etcd, an API server,
- * and a scheduler and controller manager that use the local API server. Other clients use the control plane endpoint.
+ * The hosts of a cluster and their processes, as kubeadm lays them out. With the default options, `planClusterHosts`
+ * returns these hosts:
+ *
+ * - `cp-1` runs etcd, an API server, and a scheduler and controller manager that use the local API server.
+ * - `node-1` to `node-3` each run a container runtime, a kubelet, a network plugin and kube-proxy.
+ * - `network` runs what belongs to no node, such as the router and CoreDNS.
+ * - `workstation` is the user's machine.
+ *
+ * With several control planes, other clients reach the API through the load balancer on the host `lb`. A "unit" is a
+ * process that its host starts at boot and restarts when it ends, as systemd does.
  */
 
 import { type ActorAddress, type Address, defineActor, type SpawnAddress } from '#actor-model/contract'
@@ -78,31 +86,6 @@ export const STATIC_POD_RESTART_POLICY: UnitRestartPolicy = {
 const KUBELET_RESTART_POLICY: UnitRestartPolicy = { firstMs: 10_000, baseMs: 10_000, maxMs: 10_000, resetMs: 0 }
 const CONTAINERD_RESTART_POLICY: UnitRestartPolicy = { firstMs: 5_000, baseMs: 5_000, maxMs: 5_000, resetMs: 0 }
 
-const generateNames = (prefix: string, count: number): string[] =>
-  Array.from({ length: count }, (_, i) => `${prefix}-${i + 1}`)
-const listControlPlaneHosts = ({ controlPlanes }: ResolvedClusterOptions): string[] =>
-  generateNames('cp', controlPlanes)
-/** Returns the node names of the cluster dump, if there is one; otherwise `node-1`, `node-2` and so on. */
-export function listWorkerHosts({
-  nodes,
-  nodePools,
-  objects,
-}: Pick<ResolvedClusterOptions, 'nodes' | 'nodePools' | 'objects'>): readonly string[] {
-  const dumpedNodes = getNodesFromClusterDump(objects)
-  return dumpedNodes.size > 0
-    ? [...dumpedNodes.keys()]
-    : generateNames(
-        'node',
-        nodePools.reduce((sum, { size }) => sum + size, nodes),
-      )
-}
-/** The names that `kwokctl scale node kwok-node --serial-length 1` gives. */
-export const listFakeNodeNames = ({ fakeNodes }: ResolvedClusterOptions): string[] =>
-  Array.from({ length: fakeNodes }, (_, i) => `${FAKE_NODE_PREFIX}-${i}`)
-/** Returns the initial etcd members. */
-export const listEtcdMembers = ({ etcd }: ResolvedClusterOptions): ActorAddress<EtcdMemberProtocol>[] =>
-  generateNames('cp', etcd).map((host) => etcdMemberActor.at(host))
-
 /** Builds the machine input of each kind of process. Implemented in `processes.ts`. */
 export interface ProcessInputFactories {
   etcd(host: string, members: readonly EtcdPeerAddress[]): EtcdMemberInput
@@ -140,20 +123,7 @@ export function planClusterHosts(options: ResolvedClusterOptions, processes: Pro
     ...(servers.length === 1 ? [] : [plan('lb', [balancer])]),
     ...listWorkerHosts(options).map((host) => plan(host, createWorkerUnits(host, options, processes))),
     ...(options.fakeNodes === 0 ? [] : [plan('kwok', createKwokUnits('kwok', processes))]),
-    plan('network', [
-      ...createNetworkUnits(options, processes),
-      ...(options.metricsServer
-        ? [
-            createHostServiceUnit(
-              METRICS_SERVER_ADDRESS,
-              'metrics-server',
-              processes.metricsServer('network'),
-              STATIC_POD_RESTART_POLICY,
-            ),
-          ]
-        : []),
-      createHostServiceUnit(CLOUD_DISKS_ADDRESS, 'storage-system', {}, STATIC_POD_RESTART_POLICY),
-    ]),
+    plan('network', createNetworkUnits(options, processes)),
     ...planCloudHost(options, processes),
     ...planExternalHost(options),
     plan(
@@ -170,6 +140,28 @@ const keepApiUnits = ({ name, input }: HostBootPlan): HostBootPlan => ({
   input: { ...input, units: input.units.filter(({ machine }) => API_MACHINES.has(machine)) },
 })
 
+const generateNames = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => `${prefix}-${i + 1}`)
+const listControlPlaneHosts = ({ controlPlanes }: ResolvedClusterOptions): string[] =>
+  generateNames('cp', controlPlanes)
+/** Returns the node names of the cluster dump, if there is one; otherwise `node-1`, `node-2` and so on. */
+export function listWorkerHosts({
+  nodes,
+  nodePools,
+  objects,
+}: Pick<ResolvedClusterOptions, 'nodes' | 'nodePools' | 'objects'>): readonly string[] {
+  const dumpedNodes = getNodesFromClusterDump(objects)
+  if (dumpedNodes.size > 0) return [...dumpedNodes.keys()]
+  const count = nodePools.reduce((sum, { size }) => sum + size, nodes)
+  return generateNames('node', count)
+}
+/** The names that `kwokctl scale node kwok-node --serial-length 1` gives. */
+export const listFakeNodeNames = ({ fakeNodes }: ResolvedClusterOptions): string[] =>
+  Array.from({ length: fakeNodes }, (_, i) => `${FAKE_NODE_PREFIX}-${i}`)
+/** Returns the initial etcd members. */
+export const listEtcdMembers = ({ etcd }: ResolvedClusterOptions): ActorAddress<EtcdMemberProtocol>[] =>
+  generateNames('cp', etcd).map((host) => etcdMemberActor.at(host))
+
 const listApiServers = (options: ResolvedClusterOptions): ActorAddress<KubeApiserverProtocol>[] =>
   listControlPlaneHosts(options).map((host) => kubeApiserverActor.at(host))
 
@@ -185,6 +177,7 @@ function createControlPlaneUnits(
   processes: ProcessInputFactories,
 ): HostUnitInput[] {
   const members = listEtcdMembers(options)
+  // There may be fewer etcd members than control planes. An API server without a local member uses all of them.
   const local = members.filter((member) => member === etcdMemberActor.at(host))
   return [
     ...(options.systemPods ? createWorkerUnits(host, options, processes) : []),
@@ -256,7 +249,7 @@ const createWorkerUnits = (
 
 /** CoreDNS runs beside the router so that, like a replicated Deployment, it survives the loss of any one node. */
 function createNetworkUnits(
-  { externalHosts }: ResolvedClusterOptions,
+  { externalHosts, metricsServer }: ResolvedClusterOptions,
   processes: ProcessInputFactories,
 ): HostUnitInput[] {
   const coredns = corednsActor.at('network')
@@ -265,10 +258,15 @@ function createNetworkUnits(
     externalHosts,
     staticRoutes: [{ cidr: `${CLUSTER_DNS_IP}/32`, via: coredns }],
   }
-  return [
+  const units = [
     createHostServiceUnit(ROUTER_ADDRESS, 'router', router, STATIC_POD_RESTART_POLICY),
     createHostServiceUnit(coredns, 'coredns', processes.coredns('network'), STATIC_POD_RESTART_POLICY),
   ]
+  if (metricsServer) {
+    const input = processes.metricsServer('network')
+    units.push(createHostServiceUnit(METRICS_SERVER_ADDRESS, 'metrics-server', input, STATIC_POD_RESTART_POLICY))
+  }
+  return [...units, createHostServiceUnit(CLOUD_DISKS_ADDRESS, 'storage-system', {}, STATIC_POD_RESTART_POLICY)]
 }
 
 export function planCloudHost(options: ResolvedClusterOptions, processes: ProcessInputFactories): HostBootPlan[] {

@@ -1,4 +1,14 @@
-/** `cluster.etcd`: the maintenance operations of etcdctl and etcdutl. */
+/**
+ * `cluster.etcd`: the maintenance operations of etcdctl and etcdutl, such as a backup and its restoration:
+ *
+ *     const backup = cluster.etcd.snapshot()
+ *     cluster.kubectl.delete('deployment/web')
+ *     cluster.etcd.restore(backup)
+ *
+ * Most operations send requests to a simulated member, and advance simulated time until it responds. `status`,
+ * `snapshot` and `restore` work directly on the members' state and disks. An operation that etcd cannot serve throws a
+ * `PreconditionError`, on which `awaitPrecondition` repeats it if a random fault may be the cause.
+ */
 
 import * as v from 'valibot'
 import { type Address, type CallLostEvent, deriveRandom, getAddressHost } from '#actor-model/contract'
@@ -61,11 +71,6 @@ const TIMEOUT_MS = 10_000
 /** kubeadm's timeout `etcdAPICall`. */
 const MEMBER_CHANGE_TIMEOUT_MS = 120_000
 const MEMBER_CHANGE_RETRY_MS = 500
-
-/** etcdctl takes a revision or a member here, and scripts run without a type check, so an argument would go unnoticed. */
-function refuseArguments(operation: string, given: readonly unknown[], behaviour: string): void {
-  if (given.length > 0) throw new UsageError(`etcd.${operation} takes no arguments: it ${behaviour}`)
-}
 
 /**
  * Maintains a cluster's etcd. See docs/guides/etcd.md.
@@ -360,7 +365,10 @@ export class EtcdMaintenance {
     return listConfiguredEtcdMembers(system, options).flatMap((member) => readContext(system, member) ?? [])
   }
 
-  /** A leader that is cut off does not know it at once, so the applied index counts before the role. */
+  /**
+   * Returns the most up-to-date voting member. A leader that is cut off does not know it at once, so the applied index
+   * counts before the role.
+   */
   private selectMember(operation: string): EtcdMemberContext {
     // A learner refuses most requests.
     const learners = this.listMembers()
@@ -372,14 +380,17 @@ export class EtcdMaintenance {
     return best
   }
 
-  /** A script is faster than a person, and would otherwise defragment a follower before that has compacted. */
+  /**
+   * Waits until each member that has a leader has caught up. A script is faster than a person, and would otherwise
+   * defragment a follower before that has compacted.
+   */
   private awaitFollowers(): void {
     const index = Math.max(...this.listRunning().map(({ applied }) => applied))
     const haveApplied = (): boolean => this.listRunning().every(({ applied, lead }) => applied >= index || lead === '')
     this.cluster.clock.advance(haveApplied, { withinMs: TIMEOUT_MS, every: 'step' })
   }
 
-  /** Each member is asked from its own host, which no partition prevents. */
+  /** Sends a request and waits for its response. The request comes from the member's own host, so no partition stops it. */
   private request(operation: string, member: Address, event: EtcdRequest): EtcdResponse {
     const { system, clock } = this.cluster
     const from = `etcdctl/${getAddressHost(member)}`
@@ -395,4 +406,9 @@ export class EtcdMaintenance {
       `etcd.${operation}: ${member} ${problem}; see etcd.status() for the state of the members`,
     )
   }
+}
+
+/** etcdctl takes a revision or a member here, and scripts run without a type check, so an argument would go unnoticed. */
+function refuseArguments(operation: string, given: readonly unknown[], behaviour: string): void {
+  if (given.length > 0) throw new UsageError(`etcd.${operation} takes no arguments: it ${behaviour}`)
 }

@@ -1,4 +1,12 @@
-/** Limits kubectl commands, retries them under random faults, and reports them to the test. A transport runs them. */
+/**
+ * Runs kubectl commands for a test. A transport executes a command, on the simulated cluster or a real one, and
+ * `KubectlRunner` adds what a test needs around that.
+ *
+ * For `kubectl('rollout status deployment/web')`, `run` has `runWithRetries` start the command and advance simulated
+ * time until it exits or reaches its time limit. If a random fault makes a request fail, the command resumes at that
+ * request. `run` then tells the test what happened: this command counts as a check, while others are reported as
+ * reads, or get a warning because they selected no object. `request` sends a single API request in the same way.
+ */
 
 import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#actor-model/contract'
 import { parseOptions } from '#actor-model/options/parse'
@@ -55,26 +63,6 @@ import type { CommandState, KubectlTransport } from './transport.ts'
 
 /** A command that follows ends after this long without a write or output. It outlasts the minute of a CronJob. */
 const QUIET_MS = 90_000
-
-const getTitle = (command: KubectlCommand): string =>
-  command.command === 'line' ? redactCommandLine(command) : `kubectl ${command.command}`
-
-/** What a command that changes objects prints if it has selected none. */
-const EMPTY_OUTPUTS = ['', 'No resources found\n']
-
-/** Whether a request names an object, or is a list that has an item now. */
-function findsObject(reader: RunnerTarget['reader'], { verb, resource, namespace, options }: AdminRequest): boolean {
-  if (verb !== 'list') return true
-  const selector = parseSelector('kubectl', reader.resolve(resource), options ?? {})
-  return reader.list(resource, namespace).some((object) => selector?.matches(object) ?? true)
-}
-
-const findNotSimulated = ({ failures }: KubectlResult) => failures?.find(({ reason }) => reason === 'NotSimulated')
-
-const toTimeoutFailure = (awaited: string, withinMs: number): KubectlFailure => ({
-  reason: 'WaitTimeout',
-  message: `error: timed out after ${formatDuration(Math.round(withinMs))} waiting for ${awaited}; set the option "within" to wait longer`,
-})
 
 /** Returns how long a command line may run unless its caller sets a limit. */
 export const getDefaultLimitMs = ({ argv }: KubectlCommandLine): number =>
@@ -177,6 +165,68 @@ export class KubectlRunner {
     return result
   }
 
+  /** Like `run`, but returns the result whatever the exit code. */
+  attempt(command: KubectlCommand, options?: LimitOptions): KubectlResult {
+    try {
+      return this.run(command, options)
+    } catch (error) {
+      if (error instanceof KubectlError) return error.result
+      throw error
+    }
+  }
+
+  /**
+   * Runs a command until it exits or reaches its limit. If a random fault makes it fail, the command goes on with the
+   * request that failed, so nothing before that request is repeated.
+   *
+   * @param sent Collects the API requests that the command sends.
+   */
+  private runWithRetries(command: KubectlCommand, limit: ResolvedLimit, sent?: Set<AdminRequest>): KubectlResult {
+    const { transport } = this
+    const { clock } = this.cluster
+    let commandId = 0
+    let pending: { readonly request: ApiRequest | undefined; readonly plan: RepeatPlan | undefined } | undefined
+    const findProgress = () => transport.findProgress(commandId)
+    // This also notes the command's current request, so it must be called after every step.
+    const hasEnded = (): boolean => {
+      const progress = findProgress()
+      const request = progress && findApiRequest(progress)
+      if (request !== undefined) sent?.add(request)
+      // The request is still on its way, so the plan sees the objects as they were before it.
+      const isNew = request !== pending?.request && request?.options?.preconditions === undefined
+      if (isNew) pending = { request, plan: request && transport.planRepeat(request) }
+      return this.transport.results.has(commandId)
+    }
+    const attempt = (withinMs: number): KubectlResult => {
+      if (findProgress() === undefined) commandId = this.start(command, true)
+      else this.resume(commandId, pending?.plan, withinMs)
+      const deadline = new Deadline(this.cluster, { ...limit, withinMs })
+      const endsWhenQuiet = () => !hasEnded() && transport.findFollowing(commandId) === 'untilQuiet'
+      deadline.advance(() => endsWhenQuiet() || this.transport.results.has(commandId), { every: 'step' })
+      if (endsWhenQuiet()) this.followUntilQuiet(commandId, Math.max(0, deadline.atMs - clock.now))
+      const extensionMs = limit.isDefault ? this.getLimitExtensionMs(commandId) : 0
+      if (extensionMs > 0) clock.advance(hasEnded, { withinMs: extensionMs, every: 'step' })
+      const result = this.getResult(commandId) ?? this.interrupt(commandId, withinMs + extensionMs)
+      if (command.command === 'line')
+        this.recordWarnings('kubectl', parseCommandLine(command.argv).name, result.warnings, result.warnedObjects)
+      const hasFailed = result.exitCode !== 0 && findNotSimulated(result) === undefined
+      if (!hasFailed) return result
+      const explained = explainFailedWaits(this.cluster, result)
+      const error = createCommandError(getTitle(command), command, explained, getRedactor(this.cluster))
+      error.blocker = findBlocker(this.cluster, result)
+      throw error
+    }
+    try {
+      const result = this.retrier.run(attempt, limit)
+      // An error from inside the retrier would have too deep a stack to show the script's line.
+      const notSimulated = findNotSimulated(result)
+      if (notSimulated !== undefined) throw new CommandLineError(notSimulated.message)
+      return result
+    } finally {
+      if (findProgress() !== undefined) transport.stop(commandId)
+    }
+  }
+
   /** kubectl exits with 0 if a selector matches nothing, so a test could "recover" from a deletion that never happened. */
   private recordSelection(command: KubectlCommandLine, result: KubectlResult, requests: Iterable<AdminRequest>): void {
     const { name, flags } = parseCommandLine(command.argv)
@@ -224,62 +274,7 @@ export class KubectlRunner {
     reportCall(this.cluster.system, { ...call, targets })
   }
 
-  /** Like `run`, but returns the result whatever the exit code. */
-  attempt(command: KubectlCommand, options?: LimitOptions): KubectlResult {
-    try {
-      return this.run(command, options)
-    } catch (error) {
-      if (error instanceof KubectlError) return error.result
-      throw error
-    }
-  }
-
-  /** A command line that is interrupted goes on with the request that failed, so nothing before it is repeated. */
-  private runWithRetries(command: KubectlCommand, limit: ResolvedLimit, sent?: Set<AdminRequest>): KubectlResult {
-    const { transport } = this
-    const { clock } = this.cluster
-    let commandId = 0
-    let pending: { readonly request: ApiRequest | undefined; readonly plan: RepeatPlan | undefined } | undefined
-    const findProgress = () => transport.findProgress(commandId)
-    const hasEnded = (): boolean => {
-      const progress = findProgress()
-      const request = progress && findApiRequest(progress)
-      if (request !== undefined) sent?.add(request)
-      // The request is still on its way, so the plan sees the objects as they were before it.
-      const isNew = request !== pending?.request && request?.options?.preconditions === undefined
-      if (isNew) pending = { request, plan: request && transport.planRepeat(request) }
-      return this.transport.results.has(commandId)
-    }
-    const attempt = (withinMs: number): KubectlResult => {
-      if (findProgress() === undefined) commandId = this.start(command, true)
-      else this.resume(commandId, pending?.plan, withinMs)
-      const deadline = new Deadline(this.cluster, { ...limit, withinMs })
-      const endsWhenQuiet = () => !hasEnded() && transport.findFollowing(commandId) === 'untilQuiet'
-      deadline.advance(() => endsWhenQuiet() || this.transport.results.has(commandId), { every: 'step' })
-      if (endsWhenQuiet()) this.followUntilQuiet(commandId, Math.max(0, deadline.atMs - clock.now))
-      const extensionMs = limit.isDefault ? this.getLimitExtensionMs(commandId) : 0
-      if (extensionMs > 0) clock.advance(hasEnded, { withinMs: extensionMs, every: 'step' })
-      const result = this.getResult(commandId) ?? this.interrupt(commandId, withinMs + extensionMs)
-      if (command.command === 'line')
-        this.recordWarnings('kubectl', parseCommandLine(command.argv).name, result.warnings, result.warnedObjects)
-      const hasFailed = result.exitCode !== 0 && findNotSimulated(result) === undefined
-      if (!hasFailed) return result
-      const explained = explainFailedWaits(this.cluster, result)
-      const error = createCommandError(getTitle(command), command, explained, getRedactor(this.cluster))
-      error.blocker = findBlocker(this.cluster, result)
-      throw error
-    }
-    try {
-      const result = this.retrier.run(attempt, limit)
-      // An error from inside the retrier would have too deep a stack to show the script's line.
-      const notSimulated = findNotSimulated(result)
-      if (notSimulated !== undefined) throw new CommandLineError(notSimulated.message)
-      return result
-    } finally {
-      if (findProgress() !== undefined) transport.stop(commandId)
-    }
-  }
-
+  /** Ends a command that follows its output, such as `logs -f`, once nothing has changed for `QUIET_MS`. */
   private followUntilQuiet(commandId: number, withinMs: number): void {
     const { clock, reader } = this.cluster
     let seenRevision = reader.revision
@@ -395,12 +390,7 @@ export class KubectlRunner {
     for (const secret of secrets) notifyStorageWriteListeners(secret)
     const reply = this.transport.request(event, withinMs)
     if (reply?.type === 'api.response' && reply.code < 300) return reply
-    const failure =
-      reply === undefined
-        ? toTimeoutFailure('a response', withinMs)
-        : reply.type === 'call.lost'
-          ? toConnectionFailure(reply)
-          : toApiFailure(reply)
+    const failure = toRequestFailure(reply, withinMs)
     const redactor = getRedactor(this.cluster)
     for (const secret of secrets) redactor.learnObject(secret)
     throw new KubectlError(
@@ -472,4 +462,29 @@ function describeGoal(flow: KubectlFlow | undefined): string {
     jsonpath: 'condition',
   }
   return `the ${goals[flow.until.for]} of ${flow.resource}/${flow.name}`
+}
+
+const getTitle = (command: KubectlCommand): string =>
+  command.command === 'line' ? redactCommandLine(command) : `kubectl ${command.command}`
+
+/** What a command that changes objects prints if it has selected none. */
+const EMPTY_OUTPUTS = ['', 'No resources found\n']
+
+/** Whether a request names an object, or is a list that has an item now. */
+function findsObject(reader: RunnerTarget['reader'], { verb, resource, namespace, options }: AdminRequest): boolean {
+  if (verb !== 'list') return true
+  const selector = parseSelector('kubectl', reader.resolve(resource), options ?? {})
+  return reader.list(resource, namespace).some((object) => selector?.matches(object) ?? true)
+}
+
+const findNotSimulated = ({ failures }: KubectlResult) => failures?.find(({ reason }) => reason === 'NotSimulated')
+
+const toTimeoutFailure = (awaited: string, withinMs: number): KubectlFailure => ({
+  reason: 'WaitTimeout',
+  message: `error: timed out after ${formatDuration(Math.round(withinMs))} waiting for ${awaited}; set the option "within" to wait longer`,
+})
+
+function toRequestFailure(reply: ReturnType<KubectlTransport['request']>, withinMs: number): KubectlFailure {
+  if (reply === undefined) return toTimeoutFailure('a response', withinMs)
+  return reply.type === 'call.lost' ? toConnectionFailure(reply) : toApiFailure(reply)
 }

@@ -1,4 +1,8 @@
-/** The kubectl API, `cluster.kubectl`. Its methods build command lines, so both go through the same table of verbs. */
+/**
+ * The kubectl API, `cluster.kubectl`, which is a function that takes a command line and also has a method for each
+ * common verb. A method only builds a command line: `kubectl.scale('deployment/web', 3)` does the same as
+ * `kubectl('scale deployment/web --replicas=3')`. `KubectlRunner` then runs the command.
+ */
 
 import { rejectExtraArguments } from '#actor-model/options/arguments'
 import type { Duration, DurationText } from '#actor-model/options/duration'
@@ -139,55 +143,6 @@ export interface Kubectl {
   readonly runner: KubectlRunner
 }
 
-/** Returns the functions that turn the arguments of a method into a command line, and run it. */
-function createCommandRunners(runner: KubectlRunner, cluster: ReadableCluster) {
-  const runLine = (method: 'run' | 'attempt', line: CommandLine, options: CommandLineOptions = {}): KubectlResult => {
-    const { stdin, ...limit } = requireOptions(options)
-    if ('namespace' in limit)
-      throw new CommandLineError("give the namespace as a flag in the command line, as in kubectl('get pods -n shop')")
-    return runner[method](runner.withContext(createCommandLine(line, stdin)), limit)
-  }
-  const runMethod = (argv: readonly string[], options: LimitOptions = {}): KubectlResult => {
-    const { within, ...flags } = requireOptions(options)
-    const isImplied = (name: string, value: unknown) =>
-      name === 'namespace' && value === 'default' && runner.namespace === 'default'
-    const given = Object.entries(flags).filter(([name, value]) => !isImplied(name, value))
-    return runLine('run', [...argv, ...given.flatMap(formatOption)], { within })
-  }
-  const runOnObject = (
-    verb: string,
-    object: ObjectReference,
-    args: readonly string[],
-    options: FlagOptions = {},
-  ): KubectlResult => {
-    const call = `kubectl ${verb}`
-    requireOneName(call, object)
-    const given = requireOptions(options).namespace
-    const name = parseObjectOrNodeName(object, cluster, { call, namespace: given })
-    const operand = toOperand(object, name, cluster.reader.profile)
-    const flags: FlagOptions = { ...options, namespace: name.namespace ?? given }
-    return runMethod([...verb.split(' '), operand, ...args], flags)
-  }
-  const runOnNode = (verb: string, node: ObjectReference, options?: LimitOptions): KubectlResult => {
-    const call = `kubectl ${verb}`
-    requireOneName(call, node)
-    return runMethod([verb, parseNodeName(node, { call, profile: cluster.reader.profile })], options)
-  }
-  return { runLine, runOnObject, runOnNode }
-}
-
-/** The method takes one object, so it would read the kind before a selector as a name. */
-function rejectDeletionBySelector(kind: unknown, options: unknown): void {
-  if (typeof kind !== 'string' || kind.includes('/') || !isRecord(options)) return
-  const { labelSelector, namespace } = options
-  if (typeof labelSelector !== 'string') return
-  const selector = labelSelector.includes(' ') ? `"${labelSelector}"` : labelSelector
-  const scope = typeof namespace === 'string' ? ` -n ${namespace}` : ''
-  throw new UsageError(
-    `kubectl.delete takes one object, and no labelSelector. Write kubectl('delete ${kind} -l ${selector}${scope}').`,
-  )
-}
-
 export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): Kubectl {
   const { runLine, runOnObject, runOnNode } = createCommandRunners(runner, cluster)
   const methods: Pick<Kubectl, keyof Kubectl> = {
@@ -257,6 +212,56 @@ export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): 
   return refuseUnknownMembers(Object.assign(kubectl, methods), 'kubectl', { cures: CURES, internal: ['runner'] })
 }
 
+/** Returns the functions that turn the arguments of a method into a command line, and run it. */
+function createCommandRunners(runner: KubectlRunner, cluster: ReadableCluster) {
+  const runLine = (method: 'run' | 'attempt', line: CommandLine, options: CommandLineOptions = {}): KubectlResult => {
+    const { stdin, ...limit } = requireOptions(options)
+    if ('namespace' in limit)
+      throw new CommandLineError("give the namespace as a flag in the command line, as in kubectl('get pods -n shop')")
+    return runner[method](runner.withContext(createCommandLine(line, stdin)), limit)
+  }
+  const runMethod = (argv: readonly string[], options: LimitOptions = {}): KubectlResult => {
+    const { within, ...flags } = requireOptions(options)
+    const isImplied = (name: string, value: unknown) =>
+      name === 'namespace' && value === 'default' && runner.namespace === 'default'
+    const given = Object.entries(flags).filter(([name, value]) => !isImplied(name, value))
+    return runLine('run', [...argv, ...given.flatMap(formatOption)], { within })
+  }
+  const runOnObject = (
+    verb: string,
+    object: ObjectReference,
+    args: readonly string[],
+    options: FlagOptions = {},
+  ): KubectlResult => {
+    const call = `kubectl ${verb}`
+    requireOneName(call, object)
+    const given = requireOptions(options).namespace
+    const name = parseObjectOrNodeName(object, cluster, { call, namespace: given })
+    const operand = toOperand(object, name, cluster.reader.profile)
+    const flags: FlagOptions = { ...options, namespace: name.namespace ?? given }
+    return runMethod([...verb.split(' '), operand, ...args], flags)
+  }
+  const runOnNode = (verb: string, node: ObjectReference, options?: LimitOptions): KubectlResult => {
+    const call = `kubectl ${verb}`
+    requireOneName(call, node)
+    return runMethod([verb, parseNodeName(node, { call, profile: cluster.reader.profile })], options)
+  }
+  return { runLine, runOnObject, runOnNode }
+}
+
+/** The method takes one object, so it would read the kind before a selector as a name. */
+function rejectDeletionBySelector(kind: unknown, options: unknown): void {
+  if (typeof kind !== 'string' || kind.includes('/') || !isRecord(options)) return
+  const { labelSelector, namespace } = options
+  if (typeof labelSelector !== 'string') return
+  const selector = labelSelector.includes(' ') ? `"${labelSelector}"` : labelSelector
+  const scope = typeof namespace === 'string' ? ` -n ${namespace}` : ''
+  throw new UsageError(
+    `kubectl.delete takes one object, and no labelSelector. Write kubectl('delete ${kind} -l ${selector}${scope}').`,
+  )
+}
+
+/** A user may guess that these verbs are methods too. `CURES` has what the error tells them to write instead. */
 const VERBS_WITHOUT_METHOD = ['describe', 'exec', 'logs', 'rollout', 'run', 'taint', 'top', 'wait']
 const CURES = {
   ...Object.fromEntries(VERBS_WITHOUT_METHOD.map((verb) => [verb, `Write kubectl('${verb} …').`])),
@@ -286,7 +291,10 @@ function requireOptions<Options>(options: Options): Options {
   throw new CommandLineError(`kubectl's options must be an object, not ${describeArgument(options)}`)
 }
 
-/** The parser of command lines then checks the flag and its value. */
+/**
+ * Turns an option into arguments, such as `ignoreNotFound: true` into `--ignore-not-found`. The parser of command lines
+ * then checks the flag and its value.
+ */
 function formatOption([name, value]: readonly [string, unknown]): readonly string[] {
   if (value === undefined) return []
   if (!['string', 'number', 'bigint', 'boolean'].includes(typeof value))

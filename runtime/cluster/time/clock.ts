@@ -1,4 +1,15 @@
-/** Advances a cluster's simulated time. Every wait, in the cluster and in the test engine, is a call of `advance`. */
+/**
+ * Advances a cluster's simulated time. Every wait, in the cluster and in the test engine, is a call of `advance`:
+ *
+ *     const isMet = clock.advance(() => cluster.deployment('web').available, { withinMs: 60_000 })
+ *
+ * A step delivers one event to an actor. Evaluating conditions after every step would be slow, so by default the clock
+ * evaluates them at observations: after an API write, a fault, a command or a step of the user's actors, and otherwise
+ * about every 50 ms. Observers, such as those of a test's `always` conditions, run at the same moments.
+ *
+ * While nothing but heartbeats happens, the clock skips idle time. With a peer, such as a real operator, it skips
+ * nothing, and lets the peer react before each step.
+ */
 
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { assertMayAct } from '#runtime/actor-system/engines/reentry'
@@ -52,7 +63,7 @@ export interface RealTimePeer {
 }
 
 export class ClusterClock {
-  /** A fork has none. */
+  /** The program outside the simulation with which the clock keeps in step, if any. A fork has none. */
   peer: RealTimePeer | undefined
   /** The number of waits that would have failed on a timeout, and so count as checks. */
   checkedWaits = 0
@@ -87,6 +98,35 @@ export class ClusterClock {
     system.observers.operations.subscribe(({ op }) => {
       if (op !== 'note') this.hasUnobservedOperation = true
     })
+  }
+
+  /**
+   * Advances simulated time until `isDone` returns true, which is evaluated first and last too.
+   *
+   * @param isDone Gets the simulated time of the limit.
+   * @returns False if the limit was reached or no event is left.
+   */
+  advance(isDone: (deadlineMs: number) => boolean, options: AdvanceOptions = {}): boolean {
+    assertMayAct()
+    const resumeReads = pauseScriptReads()
+    try {
+      while (!this.advanceOnce(isDone, options)) if (!this.awaitLateWork()) return false
+      return true
+    } finally {
+      resumeReads()
+    }
+  }
+
+  /** Advances simulated time by `durationMs`. */
+  run(durationMs: number): void {
+    assertMayAct()
+    const endMs = this.presentMs + durationMs
+    const resumeReads = pauseScriptReads()
+    try {
+      this.runUntil(endMs, () => endMs)
+    } finally {
+      resumeReads()
+    }
   }
 
   /** The simulated time, for the engine's own use inside a condition. Reading it does not prevent skipping. */
@@ -217,17 +257,6 @@ export class ClusterClock {
     return this.scheduledObservations.find((at) => at >= this.now) ?? Infinity
   }
 
-  run(durationMs: number): void {
-    assertMayAct()
-    const endMs = this.presentMs + durationMs
-    const resumeReads = pauseScriptReads()
-    try {
-      this.runUntil(endMs, () => endMs)
-    } finally {
-      resumeReads()
-    }
-  }
-
   /** Advances to the simulated time `endMs`, or further if idle time is skipped, which may go up to `skipLimitMs`. */
   private runUntil(endMs: number, skipLimitMs: () => number): void {
     const isObserved = this.observers.length > 0 || this.peer !== undefined
@@ -245,23 +274,6 @@ export class ClusterClock {
       system.run(Math.min(sampleAtMs, endMs), skipIdleTime)
       this.sampleRevision()
     } while (system.now < endMs)
-  }
-
-  /**
-   * Advances simulated time until `isDone` returns true, which is evaluated first and last too.
-   *
-   * @param isDone Gets the simulated time of the limit.
-   * @returns False if the limit was reached or no event is left.
-   */
-  advance(isDone: (deadlineMs: number) => boolean, options: AdvanceOptions = {}): boolean {
-    assertMayAct()
-    const resumeReads = pauseScriptReads()
-    try {
-      while (!this.advanceOnce(isDone, options)) if (!this.awaitLateWork()) return false
-      return true
-    } finally {
-      resumeReads()
-    }
   }
 
   /** Simulated time outruns the timers of a peer, so a wait starts again if the peer was only asleep. */
@@ -294,6 +306,7 @@ export class ClusterClock {
     return false
   }
 
+  /** Takes steps up to `deadlineMs`, and evaluates `isDone` after each one that was observed or that `isDue` selects. */
   private stepUntil(
     isDone: () => boolean,
     deadlineMs: number,
@@ -341,6 +354,7 @@ export class ClusterClock {
       return this.notifyObservers()
     }
     if (Math.min(dueMs, nextObservationAt) > this.now + IDLE_INTERVAL_MS) {
+      // Nothing is due soon, but a condition may depend on the time alone.
       system.sleep(system.now + IDLE_INTERVAL_MS)
       for (const observer of this.observers) observer()
       return true
@@ -352,13 +366,13 @@ export class ClusterClock {
     const externalChanges = this.source.countExternalChanges()
     const { userDeliveries } = system.internals
     system.step()
-    const isDue =
+    const isObservationDue =
       system.internals.userDeliveries !== userDeliveries ||
       this.source.countExternalChanges() !== externalChanges ||
       this.hasUnobservedOperation ||
       system.now - this.lastObservedAt >= OBSERVATION_INTERVAL_MS ||
       this.source.readRevision() !== this.lastObservedRevision
-    if (isDue) return this.notifyObservers()
+    if (isObservationDue) return this.notifyObservers()
     this.betweenObservations.emit()
     return false
   }

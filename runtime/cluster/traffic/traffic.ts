@@ -1,4 +1,11 @@
-/** `cluster.traffic` and `cluster.request`. */
+/**
+ * `cluster.traffic` and `cluster.request`, which send simulated requests to the cluster's workloads.
+ *
+ * For `cluster.traffic('http://web', { perSecond: 20 })`, `startTraffic` checks the options and spawns an actor on the
+ * sender's host. That actor sends the requests and counts their results. The caller gets a `Traffic`, whose getters
+ * read the actor's context, and tell the running condition what it has read, for the report of a failure.
+ * `cluster.request` is traffic that ends after one request.
+ */
 
 import type { AnyEventObject, EventObject } from 'xstate'
 import { isJsonData, isPlainData } from '#actor-model/base/plain-data'
@@ -101,16 +108,95 @@ const IS_MEASUREMENT = Symbol('isMeasurement')
  */
 const MEASUREMENT_CONNECT_TIMEOUT_MS = 1_000
 
-/** Marks the requests of the manifest check, which cost their server no CPU time. */
-export const asMeasurement = <Options extends RequestOptions>(options: Options): Options => ({
-  ...options,
-  [IS_MEASUREMENT]: true,
-})
+/**
+ * Spawns the actor that sends the requests, and returns its counters.
+ *
+ * @param measurement Set by a manifest check, whose traffic from a workload ends with its first pod.
+ */
+export function startTraffic<Operation extends TrafficOperation>(
+  cluster: TrafficCluster,
+  url: string,
+  options: TrafficOptions<Operation>,
+  measurement?: TrafficMeasurement,
+): Traffic<Operation['event']> {
+  const { target, payload, timeoutMs, intervalMs, limit } = parseTrafficOptions(url, options)
+  const { keepAlive = false } = options
+  const { system } = cluster
+  const namespace = options.namespace ?? getDefaultNamespace(system)
+  const {
+    clientHost,
+    resolver,
+    workload,
+    destination = target,
+    service,
+    ...source
+  } = resolveTrafficSource(cluster, target, options, namespace)
+  const input: TrafficInput = {
+    ...source,
+    ...(measurement ? { measurement } : workload && { workload }),
+    request: {
+      host: destination.host,
+      port: destination.port,
+      ...(service && { service }),
+      ...(source.nodeRole === 'client' && { clientNamespace: namespace }),
+      payload,
+      resolver,
+      timeoutMs,
+      keepAlive,
+      ...(isMeasurement(options) && { connectTimeoutMs: MEASUREMENT_CONNECT_TIMEOUT_MS }),
+    },
+    ...(options.operations !== undefined && {
+      operations: {
+        choices: planOperations(target, options),
+        // The draws do not depend on the time, so they stay the same while a search removes faults.
+        seed: deriveRandom(system.seed, 'operations', listTrafficWithOperations(system).length),
+      },
+    }),
+    intervalMs,
+    limit,
+    startMs: system.now,
+    firstId: deriveRandom(system.seed, `traffic at ${system.now}`) >>> 11,
+  }
+  let number = 1
+  while (system.peek(trafficActor.at(clientHost, number)) !== undefined) number++
+  const address = trafficActor.at(clientHost, number)
+  system.operate({ op: 'spawn', ...describeActor(address, 'traffic', input) })
+  return new Traffic(cluster, address)
+}
 
-export const isMeasurement = (options: object): boolean => IS_MEASUREMENT in options
+/** Returns the options of traffic that consists of one request. */
+export function toSingleRequest(options: RequestOptions): TrafficOptions {
+  rejectUnknownOptions(options, REQUEST_OPTIONS)
+  return { ...options, requests: 1 }
+}
 
-export const readTrafficContext = (system: ActorSystem, address: Address): TrafficContext | undefined =>
-  readContext<'traffic'>(system, address) ?? getClusterObservers(system).realTraffic.get(address)?.context
+/** Starts the traffic of one request. */
+export function startRequest(cluster: TrafficCluster, url: string, options: RequestOptions): Traffic {
+  return startTraffic(cluster, url, toSingleRequest(options))
+}
+
+/** @throws {UsageError} When the URL or an option is invalid. */
+export function parseTrafficOptions(url: string, options: TrafficOptions) {
+  rejectUnknownOptions(options, TRAFFIC_OPTIONS)
+  const { timeout = DEFAULT_TIMEOUT_MS, perSecond = 10, requests } = options
+  const target = typeof url === 'string' ? parseUrl(url) : undefined
+  const timeoutMs = toMilliseconds(timeout)
+  if (target === undefined)
+    throw new UsageError(`"${url}" is not a valid URL; use for example http://web:8080/path or tcp://db:5432`)
+  if (!(perSecond > 0 && perSecond <= 10_000))
+    throw new UsageError(`perSecond must be above 0 and at most 10000, not ${perSecond}`)
+  if (!(timeoutMs > 0 && Number.isFinite(timeoutMs)))
+    throw new UsageError(`timeout must be a positive duration, not ${timeout}`)
+  if (requests !== undefined && !(Number.isInteger(requests) && requests > 0))
+    throw new UsageError(`requests must be a positive integer, not ${requests}`)
+  return {
+    target,
+    payload: createPayload(target, options),
+    timeoutMs,
+    intervalMs: 1_000 / perSecond,
+    limit: requests ?? 0,
+  }
+}
 
 /** A condition reads the latency far more often than a request finishes. */
 const latencySummaries = new WeakMap<LatencyHistogram, TrafficLatency>()
@@ -322,10 +408,7 @@ function createPayload(url: ParsedUrl, options: RequestOptions): PacketPayload {
     throw new UsageError(`method must be an HTTP method such as "POST", not ${JSON.stringify(method)}`)
   if (body !== undefined && typeof body !== 'string')
     throw new UsageError('body must be a string; for JSON, use JSON.stringify and set the content-type header')
-  if (
-    headers !== undefined &&
-    !(isPlainData(headers) && Object.values(headers).every((each) => typeof each === 'string'))
-  )
+  if (headers !== undefined && !isObjectOfStrings(headers))
     throw new UsageError("headers must be an object of strings, such as { 'content-type': 'application/json' }")
   let fields = headers && toHttpHeaders(Object.entries(headers))
   const hostWithPort = formatHostWithPort(url)
@@ -341,6 +424,9 @@ function createPayload(url: ParsedUrl, options: RequestOptions): PacketPayload {
     ...(isMeasurement(options) && { isMeasurement: true }),
   }
 }
+
+const isObjectOfStrings = (value: object): boolean =>
+  isPlainData(value) && Object.values(value).every((each) => typeof each === 'string')
 
 function planOperations(url: ParsedUrl, options: TrafficOptions): PlannedOperation[] {
   const { operations } = options
@@ -367,88 +453,13 @@ export const listTrafficWithOperations = (system: ActorSystem): Address[] =>
     (address) => system.machineId(address) === 'traffic' && readContext<'traffic'>(system, address)?.input.operations,
   )
 
-/** @throws {UsageError} When the URL or an option is invalid. */
-export function parseTrafficOptions(url: string, options: TrafficOptions) {
-  rejectUnknownOptions(options, TRAFFIC_OPTIONS)
-  const { timeout = DEFAULT_TIMEOUT_MS, perSecond = 10, requests } = options
-  const target = typeof url === 'string' ? parseUrl(url) : undefined
-  const timeoutMs = toMilliseconds(timeout)
-  if (target === undefined)
-    throw new UsageError(`"${url}" is not a valid URL; use for example http://web:8080/path or tcp://db:5432`)
-  if (!(perSecond > 0 && perSecond <= 10_000))
-    throw new UsageError(`perSecond must be above 0 and at most 10000, not ${perSecond}`)
-  if (!(timeoutMs > 0 && Number.isFinite(timeoutMs)))
-    throw new UsageError(`timeout must be a positive duration, not ${timeout}`)
-  if (requests !== undefined && !(Number.isInteger(requests) && requests > 0))
-    throw new UsageError(`requests must be a positive integer, not ${requests}`)
-  return {
-    target,
-    payload: createPayload(target, options),
-    timeoutMs,
-    intervalMs: 1_000 / perSecond,
-    limit: requests ?? 0,
-  }
-}
+/** Marks the requests of the manifest check, which cost their server no CPU time. */
+export const asMeasurement = <Options extends RequestOptions>(options: Options): Options => ({
+  ...options,
+  [IS_MEASUREMENT]: true,
+})
 
-/** @param measurement Set by a manifest check, whose traffic from a workload ends with its first pod. */
-export function startTraffic<Operation extends TrafficOperation>(
-  cluster: TrafficCluster,
-  url: string,
-  options: TrafficOptions<Operation>,
-  measurement?: TrafficMeasurement,
-): Traffic<Operation['event']> {
-  const { target, payload, timeoutMs, intervalMs, limit } = parseTrafficOptions(url, options)
-  const { keepAlive = false } = options
-  const { system } = cluster
-  const namespace = options.namespace ?? getDefaultNamespace(system)
-  const {
-    clientHost,
-    resolver,
-    workload,
-    destination = target,
-    service,
-    ...source
-  } = resolveTrafficSource(cluster, target, options, namespace)
-  const input: TrafficInput = {
-    ...source,
-    ...(measurement ? { measurement } : workload && { workload }),
-    request: {
-      host: destination.host,
-      port: destination.port,
-      ...(service && { service }),
-      ...(source.nodeRole === 'client' && { clientNamespace: namespace }),
-      payload,
-      resolver,
-      timeoutMs,
-      keepAlive,
-      ...(isMeasurement(options) && { connectTimeoutMs: MEASUREMENT_CONNECT_TIMEOUT_MS }),
-    },
-    ...(options.operations !== undefined && {
-      operations: {
-        choices: planOperations(target, options),
-        // The draws do not depend on the time, so they stay the same while a search removes faults.
-        seed: deriveRandom(system.seed, 'operations', listTrafficWithOperations(system).length),
-      },
-    }),
-    intervalMs,
-    limit,
-    startMs: system.now,
-    firstId: deriveRandom(system.seed, `traffic at ${system.now}`) >>> 11,
-  }
-  let number = 1
-  while (system.peek(trafficActor.at(clientHost, number)) !== undefined) number++
-  const address = trafficActor.at(clientHost, number)
-  system.operate({ op: 'spawn', ...describeActor(address, 'traffic', input) })
-  return new Traffic(cluster, address)
-}
+export const isMeasurement = (options: object): boolean => IS_MEASUREMENT in options
 
-/** Returns the options of traffic that consists of one request. */
-export function toSingleRequest(options: RequestOptions): TrafficOptions {
-  rejectUnknownOptions(options, REQUEST_OPTIONS)
-  return { ...options, requests: 1 }
-}
-
-/** Starts the traffic of one request. */
-export function startRequest(cluster: TrafficCluster, url: string, options: RequestOptions): Traffic {
-  return startTraffic(cluster, url, toSingleRequest(options))
-}
+export const readTrafficContext = (system: ActorSystem, address: Address): TrafficContext | undefined =>
+  readContext<'traffic'>(system, address) ?? getClusterObservers(system).realTraffic.get(address)?.context

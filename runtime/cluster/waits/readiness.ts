@@ -1,4 +1,13 @@
-/** The one definition of "ready": a workload has no problem (`workloads.ts`) throughout a stability window. */
+/**
+ * The one definition of "ready": a workload has no problem throughout a stability window.
+ *
+ * A container that crashes after 20 seconds looks ready until then. So `awaitReadiness` polls the workloads once a
+ * second, and starts a workload's window again whenever one of its pods is replaced, restarts or stops being ready. By
+ * default, the window lasts at least a minute, and longer if a liveness probe or an earlier crash suggests that a pod
+ * takes longer to fail. The time limit applies to the start of the window, so a wait may end after its limit.
+ *
+ * `queries/workloads.ts` in `cluster-state` says what counts as a problem. This file also describes why a wait has failed.
+ */
 
 import { parseTime } from '#base/time/time'
 import { isSystemWorkload } from '#machines/addons/kubeadm/manifests'
@@ -60,6 +69,7 @@ interface ReadinessQuery extends WaitOptions {
   /** Lists further blockers, which must be gone when the wait ends. */
   readonly findBlockers?: () => readonly string[]
 }
+/** What the latest poll has found out about one workload. */
 interface Observation {
   readonly workload: Workload
   /** Changes when a pod is replaced, restarts or flaps, even between two polls. */
@@ -96,6 +106,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   let staleness: string | undefined
 
   const observeWorkloads = (now: number): void => {
+    // A workload's problem can also change with time alone, so the workloads are assessed again now and then.
     const version = `${cluster.reader.changeCount}/${Math.floor(now / STATUS_LAG_MS)}`
     if (version !== observedVersion) {
       const previous = new Map(observations.map((each) => [each.workload.id, each]))
@@ -166,6 +177,38 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   }
 }
 
+/** Returns the new observation of a workload. Its stability window goes on, begins now, or ends because of a problem. */
+function observe(workload: Workload, previous: Observation | undefined, nowMs: number, windowMs?: number): Observation {
+  // A Job has no problem while it runs, but it was not complete either.
+  const wasReady = previous !== undefined && previous.signature !== 'unready' && workload.object.kind !== 'Job'
+  const hasRelapsed = wasReady || previous?.hasRelapsed === true
+  if (workload.problem !== undefined) {
+    // A pod that exits successfully is briefly unready before its phase becomes Succeeded.
+    if (previous !== undefined && isCompleting(workload.object)) return previous
+    return {
+      workload,
+      signature: 'unready',
+      sinceMs: Infinity,
+      stableAtMs: Infinity,
+      lastUnready: workload,
+      hasRelapsed,
+    }
+  }
+  const running = listLastingPods(workload)
+  const signature = running.map(computeSignature).join()
+  const isWindowOpen = previous !== undefined && previous.signature !== 'unready'
+  if (isWindowOpen && (previous.signature === signature || running.length === 0)) return { ...previous, workload }
+  const neededMs = windowMs ?? running.reduce((longest, pod) => Math.max(longest, computeWindowMs(pod)), 0)
+  return {
+    workload,
+    signature,
+    sinceMs: nowMs,
+    stableAtMs: nowMs + neededMs,
+    lastUnready: previous?.lastUnready,
+    hasRelapsed,
+  }
+}
+
 /** The default stability window of a condition: that of the running pod which may take longest to fail. */
 export const computeDefaultWindowMs = ({ reader }: ObservedCluster): number =>
   (reader.list('pods') as Pod[])
@@ -202,9 +245,9 @@ export function describeUnmetCondition(cluster: ObservedCluster, log: ReadLog) {
   const blockers = describeBlockers(cluster, named)
   const errors = named.length > 0 || listed.length === 0 ? describeReconcileErrors(cluster, named) : []
   // Which items of a list matter to the condition is unknown.
-  const others = (
+  const ofListed =
     listed.length === 0 ? [] : [...describeBlockers(cluster, listed), ...describeReconcileErrors(cluster, listed)]
-  )
+  const others = ofListed
     .filter((line) => !blockers.includes(line) && !errors.includes(line))
     .map((line) => `  ${line}`)
   const details = [
@@ -245,41 +288,6 @@ export function listWorkloads(
   return assessClusterWorkloads(cluster, cluster.options.epoch + cluster.now, only)
 }
 
-function observe(workload: Workload, previous: Observation | undefined, nowMs: number, windowMs?: number): Observation {
-  // A Job has no problem while it runs, but it was not complete either.
-  const wasReady = previous !== undefined && previous.signature !== 'unready' && workload.object.kind !== 'Job'
-  const hasRelapsed = wasReady || previous?.hasRelapsed === true
-  if (workload.problem !== undefined) {
-    // A pod that exits successfully is briefly unready before its phase becomes Succeeded.
-    if (previous !== undefined && isCompleting(workload.object)) return previous
-    return {
-      workload,
-      signature: 'unready',
-      sinceMs: Infinity,
-      stableAtMs: Infinity,
-      lastUnready: workload,
-      hasRelapsed,
-    }
-  }
-  const running = listLastingPods(workload)
-  const signature = running.map(computeSignature).join()
-  if (
-    previous !== undefined &&
-    previous.signature !== 'unready' &&
-    (previous.signature === signature || running.length === 0)
-  )
-    return { ...previous, workload }
-  const neededMs = windowMs ?? running.reduce((longest, pod) => Math.max(longest, computeWindowMs(pod)), 0)
-  return {
-    workload,
-    signature,
-    sinceMs: nowMs,
-    stableAtMs: nowMs + neededMs,
-    lastUnready: previous?.lastUnready,
-    hasRelapsed,
-  }
-}
-
 /** Lists the pods that must keep running. A Job may try again. */
 const listLastingPods = ({ object, pods }: Workload): Pod[] => (object.kind === 'Job' ? [] : pods.filter(isRunning))
 
@@ -310,6 +318,7 @@ const computeSignature = (pod: Pod): string =>
     getContainerStatuses(pod).map((c) => c.restartCount),
   ])
 
+/** Returns how long a pod must stay ready: longer than its liveness probes need to kill it, and than its previous run. */
 function computeWindowMs(pod: Pod): number {
   const { containers, initContainers = [], terminationGracePeriodSeconds = 30 } = pod.spec
   const livenessKillsMs = [...initContainers, ...containers].map(({ livenessProbe }) => {
