@@ -1,4 +1,18 @@
-/** Derives the changes of a run from its messages. */
+/**
+ * Reduces the thousands of steps of a trace to its changes: the commands, faults, writes and actions that a user would
+ * recognize. Each change says who did what, and names the earlier change that caused it. Explanations and diagrams read
+ * this list. For example, each of these changes is the `cause` of the next:
+ *
+ * ```text
+ * node-2 lost power
+ * node-lifecycle-controller set Node node-2 to Ready=Unknown
+ * node-lifecycle-controller added the taint node.kubernetes.io/unreachable:NoExecute to Node node-2
+ * taint-eviction-controller deleted Pod default/api
+ * ```
+ *
+ * The functions `toIntervention`, `toAction` and `toWrite` find the author and the words of a change.
+ * `ChangeListBuilder` then finds the cause.
+ */
 
 import { getControllerOf } from '#client/controller/owner-references'
 import type { ApiRequest } from '#protocol/api'
@@ -12,6 +26,7 @@ import { describeWrite, ROUTINE_WRITE } from './describe-write.ts'
 import { OBJECT } from './edits.ts'
 import type { Change } from './types.ts'
 
+/** A change that has no place in the list yet, and no cause. */
 type UnlinkedChange = Omit<Change, 'id' | 'cause'>
 
 /** Actors that carry out or pass on a request that another one decided on. */
@@ -48,17 +63,23 @@ export function formatObjectKey(trace: ClusterTrace, key: string): string {
 /** Whether a key is that of a Secret in which Helm stores a revision. */
 export const isReleaseKey = (key: string): boolean => key.includes('/sh.helm.release.v1.')
 
+/**
+ * Links each change to its cause. Every step of a trace names the step that caused it, so the default cause of a change
+ * is the nearest change along that chain, which is called the origin of the step. The default is wrong for work that a
+ * timer or a retry starts, and the `find…` methods cover those cases.
+ */
 class ChangeListBuilder {
   private readonly trace: ClusterTrace
   private changes: Change[] = []
-  /** For each step, the nearest change among its causes. */
+  /** For each step, the ID of the nearest change among its causes, or -1. */
   readonly origins: number[] = []
-  /** For each step, the last reported timer between that change and the step. */
+  /** For each step, the last step since that change in which a timer with a `reason` fired, or -1. */
   private readonly timers: number[] = []
   /** The change ID of each write, by the step at which etcd received the write. */
   private readonly writes = new Map<number, number>()
+  /** How many revisions of each object have been read. */
   private readonly revisionCounts = new Map<string, number>()
-  /** The latest change of each kind that a periodic loop can react to, such as `readiness nodes//node-1`. */
+  /** The ID of the latest change by topic and object, such as `readiness nodes//node-1`. */
   private readonly lastChanges = new Map<string, number>()
   private markerCount = 0
   private actionCount = 0
@@ -70,6 +91,7 @@ class ChangeListBuilder {
   update(): readonly Change[] {
     const { trace } = this
     if (this.origins.length === trace.steps.length) return this.changes
+    // A list that an earlier call has returned must not grow.
     this.changes = [...this.changes]
     const added = [
       ...trace.markers.slice(this.markerCount).flatMap((marker) => toIntervention(trace, marker)),
@@ -86,6 +108,7 @@ class ChangeListBuilder {
     return this.changes
   }
 
+  /** Returns the writes since the last call, apart from those that etcd received before the trace began. */
   private takeWrites(): UnlinkedChange[] {
     return [...this.trace.objects].flatMap(([key, revisions]) => {
       const start = this.revisionCounts.get(key) ?? 0
@@ -96,6 +119,7 @@ class ChangeListBuilder {
     })
   }
 
+  /** Extends `origins` and `timers` up to the step `last`. */
   private followStepsUntil(last: number): void {
     const { steps } = this.trace
     for (let id = this.origins.length; id <= last; id++) {
@@ -111,12 +135,12 @@ class ChangeListBuilder {
 
   private add(change: UnlinkedChange): void {
     const id = this.changes.length
-    const { key, topic, revision, container, step, decisionStep } = change
+    const { decisionStep } = change
     const cause =
       this.findDelay(change) ??
       this.findPreviousAttempt(change) ??
       this.findCauseInLastChanges(change) ??
-      this.findScanCause(change) ??
+      this.findAutoscalerScanCause(change) ??
       this.origins[decisionStep] ??
       -1
     const reason = change.reason ?? this.trace.steps[this.timers[decisionStep] ?? -1]?.reason
@@ -126,6 +150,12 @@ class ChangeListBuilder {
       sentence: `rollback: ${change.sentence}`,
     }
     this.changes.push({ ...change, ...rollback, id, cause, ...(reason !== undefined && { reason }) })
+    this.rememberAsCause(change, id)
+  }
+
+  /** Enters a change in the indexes in which later changes look for their causes. */
+  private rememberAsCause(change: UnlinkedChange, id: number): void {
+    const { key, topic, revision, container, step } = change
     // What follows a restore is caused by the restore, not by the last of the objects that it has changed.
     if (revision?.isRestored) return
     // A call that only carries out an object's spec is a means. Its retries and its results have the cause that it has.
@@ -139,10 +169,9 @@ class ChangeListBuilder {
     if (change.outage?.instance) this.lastChanges.set(`instance nodes//${change.outage.hosts[0]}`, id)
     for (const name of change.cloudCall?.instances ?? []) this.lastChanges.set(`instance nodes//${name}`, id)
     this.lastChanges.set(`${topic} ${key}${container === undefined ? '' : ` ${container}`}`, id)
-    const uid =
-      (topic === 'delete' || topic === 'removal') &&
-      revision !== undefined &&
-      readObject(this.trace, revision)?.metadata.uid
+    // The garbage collector knows an owner by its UID.
+    const isDeletion = (topic === 'delete' || topic === 'removal') && revision !== undefined
+    const uid = isDeletion && readObject(this.trace, revision)?.metadata.uid
     if (uid) this.lastChanges.set(`delete ${uid}`, id)
   }
 
@@ -160,7 +189,8 @@ class ChangeListBuilder {
   /** Finds the failed pull or container that a change retries, so that a kubelet restart is not named as the cause. */
   private findPreviousAttempt(change: UnlinkedChange): number | undefined {
     const { topic, key, container, isFailure, reason, decisionStep } = change
-    if (topic !== 'start' && !(topic === 'pull' && isFailure)) return undefined
+    const mayBeRetry = topic === 'start' || (topic === 'pull' && isFailure)
+    if (!mayBeRetry) return undefined
     const getLastChange = (name: string): number => this.lastChanges.get(name) ?? -1
     const previous = this.changes[getLastChange(topic === 'pull' ? `pull ${key}` : `exit ${key} ${container}`)]
     // A pull does not say which container it is for, but its error names the image.
@@ -169,8 +199,8 @@ class ChangeListBuilder {
       getLastChange(`create ${key}`),
       topic === 'pull' ? -1 : getLastChange(`start ${key} ${container}`),
     )
-    const isUnrelated = this.changes[this.origins[decisionStep] ?? -1]?.key !== key
-    return previous?.isFailure && previous.id > since && isUnrelated ? previous.id : undefined
+    const isOriginUnrelated = this.changes[this.origins[decisionStep] ?? -1]?.key !== key
+    return previous?.isFailure && previous.id > since && isOriginUnrelated ? previous.id : undefined
   }
 
   /** Periodic loops and the garbage collector act on state, so their cause is the last change of what they read. */
@@ -226,7 +256,10 @@ class ChangeListBuilder {
     return this.changes[creation?.cause ?? -1]?.cloudCall && creation?.id
   }
 
-  private findScanCause(change: UnlinkedChange): number | undefined {
+  /**
+   * The cluster autoscaler acts in periodic scans, so the origin of its step is no cause. Returns -1 if none is found.
+   */
+  private findAutoscalerScanCause(change: UnlinkedChange): number | undefined {
     // The cause of an interception is the request that it has intercepted.
     if (change.component !== CLUSTER_AUTOSCALER || change.topic === 'interception') return undefined
     return findAutoscalerCause(this.trace, this.changes, change)?.id ?? -1
@@ -236,17 +269,16 @@ class ChangeListBuilder {
   private findProbeFault(step: number): number | undefined {
     const { steps } = this.trace
     const origin = this.changes[this.origins[step] ?? -1]
-    return origin?.faultId !== undefined && origin.step === steps[steps[step]?.cause ?? -1]?.cause
-      ? origin.id
-      : undefined
+    const deliveryStep = steps[step]?.cause ?? -1
+    const isDeliveredFault = origin?.faultId !== undefined && origin.step === steps[deliveryStep]?.cause
+    return isDeliveredFault ? origin.id : undefined
   }
 
   /** Finds the start of an overload that neither an empty queue nor a restart has ended. */
   private findOverload(container: string): number | undefined {
     const overload = this.changes[this.lastChanges.get(`overload ${container}`) ?? -1]
-    return overload?.isFailure && overload.id > (this.lastChanges.get(`start ${container}`) ?? -1)
-      ? overload.id
-      : undefined
+    const isOngoing = overload?.isFailure && overload.id > (this.lastChanges.get(`start ${container}`) ?? -1)
+    return isOngoing ? overload.id : undefined
   }
 
   private findDeletion(key: string): number | undefined {
@@ -263,9 +295,8 @@ class ChangeListBuilder {
   /** The node monitor's periodic pass sets and removes NoExecute taints. Other taints follow from a watch event. */
   private findTaintCause(key: string, revision: ObjectRevision): number | undefined {
     const origin = this.changes[this.origins[revision.cause] ?? -1]
-    return origin?.key === key && origin.component !== 'node-lifecycle-controller'
-      ? undefined
-      : this.lastChanges.get(`readiness ${key}`)
+    const followsWatchEvent = origin?.key === key && origin.component !== 'node-lifecycle-controller'
+    return followsWatchEvent ? undefined : this.lastChanges.get(`readiness ${key}`)
   }
 }
 
@@ -280,6 +311,7 @@ function readObject(trace: ClusterTrace, revision: ObjectRevision) {
   return previous && parseRevision(previous)
 }
 
+/** Returns the change for the marker of a command or a fault, and none for any other marker. */
 function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedChange[] {
   const { kind, step, text, outage, faultId, failedZone } = marker
   if (kind !== 'command' && kind !== 'fault') return []
@@ -296,14 +328,14 @@ function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedCh
     ...(marker.endedFaultId && { endedFaultId: marker.endedFaultId }),
     ...(marker.affected && { affected: marker.affected }),
   }
-  return [{ ...locate(trace, step, step), ...fields, kind, topic: kind, label: text, sentence, isBackground: false }]
+  return [{ ...attribute(trace, step, step), ...fields, kind, topic: kind, label: text, sentence, isBackground: false }]
 }
 
 function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
   const { step, type, key, container, ownerUid, label, detail, verb, callee, cloudCall, isFailure = false } = action
-  const location = locate(trace, step, type === 'rejection' ? findDecisionStep(trace, step) : step)
+  const attribution = attribute(trace, step, type === 'rejection' ? findDecisionStep(trace, step) : step)
   const objectName = key === '' ? '' : formatObjectKey(trace, key)
-  const component = ['start', 'exit', 'overload'].includes(type) ? 'kubelet' : location.component
+  const component = ['start', 'exit', 'overload'].includes(type) ? 'kubelet' : attribution.component
   const sentences: Record<TracedAction['type'], string> = {
     interception: label,
     start: `kubelet started container ${container} of ${objectName}`,
@@ -319,7 +351,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     rejection: `${component} could not ${verb} ${objectName}`,
   }
   const change: UnlinkedChange = {
-    ...location,
+    ...attribution,
     component,
     kind: 'action',
     topic: type,
@@ -345,19 +377,20 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
   return action.interception === undefined ? change : toInterception(trace, change, action.interception)
 }
 
+/** Rewords the change for a message that a fault has intercepted, and attributes it to the client that was affected. */
 function toInterception(trace: ClusterTrace, change: UnlinkedChange, interception: TracedInterception): UnlinkedChange {
   const { message, outcome, client, revisions } = interception
   const { step, objectName, verb } = change
   const { component = '', host = '' } = trace.actors[client] ?? {}
   // The causes of a watch event lead to the writer instead of the watcher.
   const behindRelay =
-    message === 'watch event' ? { component: 'a client' } : locate(trace, step, findDecisionStep(trace, step))
-  const location = component === '' || RELAY_COMPONENTS.has(component) ? behindRelay : { component, host }
-  const request = `the request of ${location.component} to ${verb} ${objectName}`.trimEnd()
+    message === 'watch event' ? { component: 'a client' } : attribute(trace, step, findDecisionStep(trace, step))
+  const attribution = component === '' || RELAY_COMPONENTS.has(component) ? behindRelay : { component, host }
+  const request = `the request of ${attribution.component} to ${verb} ${objectName}`.trimEnd()
   const objects = {
     request,
     response: `the response to ${request}`,
-    'watch event': `the watch event for ${objectName} to ${location.component}`,
+    'watch event': `the watch event for ${objectName} to ${attribution.component}`,
   }
   const sentence = `a fault ${outcome} ${objects[message]}`
   const details = {
@@ -365,7 +398,7 @@ function toInterception(trace: ClusterTrace, change: UnlinkedChange, interceptio
     isLostRequest: message === 'request' && outcome !== 'delayed',
     ...(message !== 'request' && { receiver: client }),
   }
-  return { ...change, ...location, ...details, ...(revisions && { watchedRevisions: revisions }) }
+  return { ...change, ...attribution, ...details, ...(revisions && { watchedRevisions: revisions }) }
 }
 
 function toRestoredWrite(
@@ -378,7 +411,7 @@ function toRestoredWrite(
   const { topic, label } = describeRestoredWrite(previous?.json !== undefined, revision.json !== undefined)
   const object = parseRevision(revision)
   return {
-    ...locate(trace, step, cause),
+    ...attribute(trace, step, cause),
     component: 'etcd',
     kind: 'write',
     topic,
@@ -397,16 +430,17 @@ function describeRestoredWrite(existedBefore: boolean, exists: boolean): Pick<Ch
   return existedBefore ? { topic: 'spec', label: 'reverted' } : { topic: 'create', label: 'brought back' }
 }
 
+/** Returns the change for one stored version of an object. Its author is the component that decided on the request. */
 function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: ObjectRevision | undefined): UnlinkedChange {
   if (revision.isRestored) return toRestoredWrite(trace, revision, previous)
   const { key, redactedFields } = revision
-  const location = locate(trace, revision.step, findDecisionStep(trace, revision.cause))
+  const attribution = attribute(trace, revision.step, findDecisionStep(trace, revision.cause))
   const objectName = formatObjectKey(trace, key)
   const isRoutineResource = BACKGROUND_RESOURCES.has(key.split('/')[0] ?? '')
   const isUpdate = previous?.json !== undefined && revision.json !== undefined
-  const isPartOfEviction = () => isEvictionRequest(trace, revision.cause, location.decisionStep)
+  const isPartOfEviction = () => isEvictionRequest(trace, revision.cause, attribution.decisionStep)
   // The API server decides what an eviction writes to the status of the pod and of its budget.
-  const isByUser = USER_COMPONENTS.has(location.component) && !isPartOfEviction()
+  const isByUser = USER_COMPONENTS.has(attribution.component) && !isPartOfEviction()
   const description =
     isUpdate && key.startsWith('events/')
       ? ROUTINE_WRITE
@@ -418,21 +452,21 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
   const { label, predicate } = isEviction ? { label: 'evict', predicate: `evicted ${OBJECT}` } : description
   // The condition that an eviction sets has a fixed message, which says less than the evicting actor can.
   const isDisruption = isEviction || description.facts?.condition?.type === 'DisruptionTarget'
-  const readStatedReason = () => trace.getDetails(location.decisionStep).reason
+  const readStatedReason = () => trace.getDetails(attribution.decisionStep).reason
   const reason =
-    trace.steps[location.decisionStep]?.reason ??
+    trace.steps[attribution.decisionStep]?.reason ??
     (isDisruption ? readStatedReason() : undefined) ??
     description.reason ??
     (description.topic === 'spec' ? readStatedReason() : undefined)
   return {
-    ...location,
+    ...attribution,
     kind: 'write',
     topic: description.topic,
     key,
     revision,
     objectName,
     label,
-    sentence: `${location.component} ${predicate.replace(OBJECT, () => objectName)}`,
+    sentence: `${attribution.component} ${predicate.replace(OBJECT, () => objectName)}`,
     ownerUid: object && getControllerOf(object)?.uid,
     ...(reason && { reason }),
     ...description.facts,
@@ -442,7 +476,8 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
     ...(description.isNewTemplate && { isNewTemplate: true }),
     ...(description.isFailure && { isFailure: true }),
     // The writer is unknown if its request was in flight when the trace began.
-    isBackground: (isRoutineResource && !isUpdate) || description.topic === 'routine' || location.component === 'etcd',
+    isBackground:
+      (isRoutineResource && !isUpdate) || description.topic === 'routine' || attribution.component === 'etcd',
   }
 }
 
@@ -496,7 +531,8 @@ function getClientName(trace: ClusterTrace, step: number): string {
   return client ?? (userAgent.split(/[/ ]/)[0] || 'external client')
 }
 
-function locate(trace: ClusterTrace, step: number, decisionStep: number) {
+/** Returns when a change took effect, and who decided on it. */
+function attribute(trace: ClusterTrace, step: number, decisionStep: number) {
   const { actor = -1, sender = -1, isRequest } = trace.steps[decisionStep] ?? {}
   const { component = '', host = '' } = trace.actors[actor] ?? {}
   const isExternal = isRequest && sender < 0

@@ -1,4 +1,14 @@
-/** Describes the difference between two versions of an object in Kubernetes terms. */
+/**
+ * Says in Kubernetes terms what a write has done, given the object before and after it. For a pod that has gained a
+ * `spec.nodeName`, `describeWrite(before, after)` returns:
+ *
+ * ```ts
+ * { topic: 'spec', label: 'bind to node-2', predicate: 'bound {object} to node-2', facts: { isBinding: true } }
+ * ```
+ *
+ * Diagrams show the `label`, and explanations build a sentence from the `predicate`. Each `Describer` in this file
+ * recognizes one kind of write. A write that none of them recognizes is described by the fields that it has changed.
+ */
 
 import { type Autoscaler, formatHpaTargets } from '#api/printers/autoscaler-row'
 import { RESIZE_PENDING } from '#api/scheduling/pod-resize'
@@ -78,9 +88,88 @@ interface CommonObject extends Pick<ApiObject, 'apiVersion' | 'kind' | 'metadata
   }
 }
 
+/** Describes one kind of write, and returns undefined for any other. */
 type Describer = (before: CommonObject, after: CommonObject) => WriteDescription | undefined
 
-const describe = (
+interface WriteContext {
+  /** A controller's status, endpoints and Leases are summarized, but each field that a user writes is named. */
+  readonly isByUser?: boolean
+  /** The paths of the fields that have changed although both versions may have the same redacted value. */
+  readonly redactedFields?: readonly string[] | undefined
+}
+
+/** Describes one write. `before` is undefined for a creation, and `after` is undefined for the removal from etcd. */
+export function describeWrite(
+  before: ApiObject | undefined,
+  after: ApiObject | undefined,
+  context: WriteContext = {},
+): WriteDescription {
+  if (before === undefined) return createDescription('create', 'create', `created ${OBJECT}`)
+  if (after === undefined) {
+    const wasTerminating = before.metadata.deletionTimestamp !== undefined
+    return wasTerminating ? describeRemoval(before) : createDescription('delete', 'delete', `deleted ${OBJECT}`)
+  }
+  return findDescription([describeDeletion, describeBinding], before, after) ?? describeUpdate(before, after, context)
+}
+
+/**
+ * Combines two accounts of an update: the report, which is a describer's summary such as `2/3 ready`, and the edits,
+ * which name single fields. Fields of the spec and the metadata are named. Fields of the status are named only if a
+ * user has written them, or if no describer knows the kind's status.
+ */
+function describeUpdate(before: ApiObject, after: ApiObject, context: WriteContext): WriteDescription {
+  const { isByUser = false, redactedFields = [] } = context
+  const summary = findDescription([describeLease, describeEndpoints], before, after)
+  if (summary !== undefined && !isByUser) return summary
+  const isRoutineSummary = summary?.topic === 'routine'
+  const report = isRoutineSummary ? undefined : (summary ?? findDescription(STATUS_DESCRIBERS, before, after))
+
+  const fields = listNamedFields(before, after, redactedFields)
+  const status = fields.filter((field) => isWithin(field, 'status'))
+  const metadata = fields.filter((field) => isWithin(field, 'metadata'))
+  const spec = fields.filter((field) => !isWithin(field, 'status') && !isWithin(field, 'metadata'))
+  const namesStatus = isByUser || (report === undefined && !FULLY_DESCRIBED_KINDS.has(after.kind))
+  const namedStatus = namesStatus ? status.filter(({ path }) => isByUser || !path.endsWith('.observedGeneration')) : []
+  const toEdits = (part: readonly FieldChange[]): Edit[] => listEdits(part, before, after)
+  const hasNamedFields = spec.length + metadata.length + namedStatus.length > 0
+  if (!hasNamedFields) {
+    if (report === undefined)
+      return status.length === 0 ? ROUTINE_WRITE : { topic: 'routine', ...joinEdits(toEdits(status)) }
+    // Nothing tells which fields of a custom resource's status matter, so its sentence names them all.
+    const others = isCustomResource(after) ? status.filter((field) => !isImpliedBy(report, field)) : []
+    return { ...report, predicate: joinPredicates([report, ...toEdits(others)]) }
+  }
+
+  // Each line outranks the one above it. Endpoints count as `spec` fields here, but keep the topic of their summary.
+  let topic: WriteDescription['topic'] = metadata.length > 0 ? 'metadata' : 'status'
+  if (report !== undefined && report.topic !== 'routine') topic = report.topic
+  if (spec.length > 0 && topic !== summary?.topic) topic = 'spec'
+  // `readyCount` promises a label that begins with the count, which the joined label may not do.
+  const { readyCount, ...reportedFacts } = report?.facts ?? {}
+  return {
+    ...report,
+    ...joinEdits([...toEdits(spec), ...(report ? [report] : []), ...toEdits(metadata), ...toEdits(namedStatus)]),
+    topic,
+    facts: { ...reportedFacts, ...findSpecFacts(before, after), ...findScale(fields) },
+    isNewTemplate: spec.some((field) => isWithin(field, 'spec.template')),
+  }
+}
+
+/** Returns the answer of the first describer that recognizes the write. */
+function findDescription(describers: readonly Describer[], before: ApiObject, after: ApiObject) {
+  for (const describer of describers) {
+    const description = describer(before as CommonObject, after as CommonObject)
+    if (description !== undefined) return description
+  }
+  return undefined
+}
+
+const joinEdits = (edits: readonly Edit[]): Edit => ({
+  label: joinLabels(edits.map(({ label }) => label)),
+  predicate: joinPredicates(edits),
+})
+
+const createDescription = (
   topic: WriteDescription['topic'],
   label: string,
   predicate: string,
@@ -91,7 +180,7 @@ const describe = (
   predicate,
   reason,
 })
-export const ROUTINE_WRITE = describe('routine', 'update', `updated ${OBJECT}`)
+export const ROUTINE_WRITE = createDescription('routine', 'update', `updated ${OBJECT}`)
 
 /** A custom resource can hold anything under a well-known name. */
 const toList = <T>(value: readonly T[] | null | undefined): readonly T[] =>
@@ -117,7 +206,7 @@ const describeDeletion: Describer = ({ metadata: before }, object) => {
   if (after.deletionTimestamp === undefined) return undefined
   if (before.deletionTimestamp === undefined)
     return {
-      ...describe('delete', 'delete', `deleted ${OBJECT}`, findDisruption(object)),
+      ...createDescription('delete', 'delete', `deleted ${OBJECT}`, findDisruption(object)),
       detail: formatDeletionDetail(object),
     }
   return before.deletionGracePeriodSeconds === after.deletionGracePeriodSeconds ? undefined : ROUTINE_WRITE
@@ -126,7 +215,7 @@ const describeDeletion: Describer = ({ metadata: before }, object) => {
 const describeBinding: Describer = (before, after) => {
   const node = after.spec?.nodeName
   if (after.kind !== 'Pod' || before.spec?.nodeName === node) return undefined
-  return { ...describe('spec', `bind to ${node}`, `bound ${OBJECT} to ${node}`), facts: { isBinding: true } }
+  return { ...createDescription('spec', `bind to ${node}`, `bound ${OBJECT} to ${node}`), facts: { isBinding: true } }
 }
 
 function listNewTaintKeys(before: ApiObject, after: ApiObject): string[] {
@@ -157,10 +246,10 @@ const describeLease: Describer = (before, after) => {
   if (after.kind !== 'Lease') return undefined
   const [previous, current] = [before, after].map((lease) => (lease as Lease).spec?.holderIdentity || undefined)
   if (previous === current) return undefined
-  if (current === undefined) return describe('spec', 'release', `released ${OBJECT}`)
+  if (current === undefined) return createDescription('spec', 'release', `released ${OBJECT}`)
   // The identity of a Kubernetes component is its host and a UUID.
   const holder = current.replace(/_[0-9a-f-]{36}$/, '')
-  return describe('spec', `acquire for ${holder}`, `acquired ${OBJECT} for ${holder}`)
+  return createDescription('spec', `acquire for ${holder}`, `acquired ${OBJECT} for ${holder}`)
 }
 
 interface ReadyEndpoint {
@@ -211,10 +300,10 @@ const describeEndpoints: Describer = (before, after) => {
     hasNewPorts && `on ${ports.join(', ')}`,
   ]
   const detail = differences.filter(Boolean).join(', ')
-  if (detail === '') return describe('routine', label, predicate)
+  if (detail === '') return createDescription('routine', label, predicate)
   const isToldByCount = !hasNewPorts && !(added && removed)
   return {
-    ...describe('readiness', label, isToldByCount ? predicate : `${predicate}, ${detail}`),
+    ...createDescription('readiness', label, isToldByCount ? predicate : `${predicate}, ${detail}`),
     detail,
     facts: {
       readyCount: { before: previous.length, after: current.length },
@@ -231,12 +320,13 @@ const describeBudget: Describer = (before, after) => {
   const [previous, current] = [before, after].map(({ status }) => status?.disruptionsAllowed ?? 0)
   if (previous === current) return undefined
   const label = `disruptionsAllowed ${previous} → ${current}`
-  return describe('status', label, `set disruptionsAllowed of ${OBJECT} to ${current}`)
+  return createDescription('status', label, `set disruptionsAllowed of ${OBJECT} to ${current}`)
 }
 
 /** The API does not declare the polarity of a condition. By convention, these are false when all is well. */
 const NEGATIVE_CONDITIONS =
   /(Pressure|Unavailable|Failure|Failed|Target|Degraded|Stalled|Error|Limited|Paused|Suspended|Reconciling|Pending|Remaining)$/
+/** If one write changes several conditions, these come first, in this order. */
 const LEADING_CONDITIONS = ['DisruptionTarget', 'Ready', 'Available', 'Complete', 'Failed']
 
 const isProblem = ({ type, status }: Condition): boolean => (status === 'True') === NEGATIVE_CONDITIONS.test(type)
@@ -253,7 +343,10 @@ function describeCondition(condition: Condition): WriteDescription {
   const { type, status, reason, message } = condition
   const label = `${type}=${status}`
   const topic = type === 'Ready' ? 'readiness' : 'status'
-  const description = { ...describe(topic, label, `set ${OBJECT} to ${label}`), facts: { condition: { type, status } } }
+  const description = {
+    ...createDescription(topic, label, `set ${OBJECT} to ${label}`),
+    facts: { condition: { type, status } },
+  }
   return isProblem(condition) ? { ...description, reason: message || reason, isFailure: true } : description
 }
 
@@ -287,7 +380,7 @@ const describeAutoscaler: Describer = (before, after) => {
   const reasons = (error ? [error] : limits).map(({ reason, message }) => `${reason}: ${message}`).join('; ')
   const knownProblems = listAutoscalerProblems(before)
   const isFailure = listAutoscalerProblems(after).some((type) => !knownProblems.includes(type))
-  return { ...describe('status', label, `reported ${OBJECT} at ${label}`, reasons || undefined), isFailure }
+  return { ...createDescription('status', label, `reported ${OBJECT} at ${label}`, reasons || undefined), isFailure }
 }
 
 const describePhase: Describer = (before, after) => {
@@ -299,7 +392,7 @@ const describePhase: Describer = (before, after) => {
   const isFailure = phase === 'Failed' || (disruption !== undefined && phase !== 'Succeeded')
   const name = isPod(after) ? describePodState(after as Pod).label : phase
   const description = {
-    ...describe('status', name, `reported ${OBJECT} as ${name}`, reason),
+    ...createDescription('status', name, `reported ${OBJECT} as ${name}`, reason),
     isFailure,
     facts: { phase },
   }
@@ -326,7 +419,7 @@ function describeContainerStatus(before: Pod, after: Pod): WriteDescription | un
   const previous = listContainers(before).map(summarize)
   const changed = listContainers(after).find((each) => !previous.includes(summarize(each)))
   if (changed === undefined)
-    return hasNewStatus ? describe('status', label, `reported ${OBJECT} as ${label}`) : undefined
+    return hasNewStatus ? createDescription('status', label, `reported ${OBJECT} as ${label}`) : undefined
   const reason = getStateReason(changed)
   const container = reason === status ? changed.name : `${changed.name} ${reason}`
   return { ...ROUTINE_WRITE, label, detail: `container ${container}, restartCount ${changed.restartCount}` }
@@ -336,7 +429,7 @@ function describeContainerStatus(before: Pod, after: Pod): WriteDescription | un
 function describePodCondition(condition: Condition, before: Pod, after: Pod): WriteDescription {
   const { status, label, severity } = describePodState(after)
   if (condition.type === 'Ready' && severity === 'completed')
-    return describe('status', label, `reported ${OBJECT} as ${label}`)
+    return createDescription('status', label, `reported ${OBJECT} as ${label}`)
   // The message of a pod's Ready condition only repeats the condition.
   const description = { ...describeCondition(condition), ...(condition.type === 'Ready' && { reason: undefined }) }
   const isImplied = condition.type === 'Ready' && severity === 'healthy'
@@ -344,18 +437,21 @@ function describePodCondition(condition: Condition, before: Pod, after: Pod): Wr
   return { ...description, label: `${description.label}, ${label}` }
 }
 
+/**
+ * Reports the most telling change of a pod's status: a phase other than Running, else a condition, else a container.
+ */
 const describePodStatus: Describer = (before, after) => {
   if (!isPod(after)) return undefined
   const phase = describePhase(before, after)
   if (phase !== undefined && after.status?.phase !== 'Running') return phase
   const wasReady = toList(before.status?.conditions).some(({ type, status }) => type === 'Ready' && status === 'True')
-  const condition = listChangedConditions(before, after).find(
-    ({ type, status }) =>
-      type === 'DisruptionTarget' ||
-      type === RESIZE_PENDING ||
-      (type === 'Ready' && (wasReady || status === 'True')) ||
-      (type === 'PodScheduled' && status === 'False'),
-  )
+  const isNotable = ({ type, status }: Condition): boolean => {
+    // Every pod starts with Ready=False, which is no loss of readiness.
+    if (type === 'Ready') return wasReady || status === 'True'
+    if (type === 'PodScheduled') return status === 'False'
+    return type === 'DisruptionTarget' || type === RESIZE_PENDING
+  }
+  const condition = listChangedConditions(before, after).find(isNotable)
   if (condition !== undefined) return describePodCondition(condition, before as Pod, after as Pod)
   const previousReasons = listWaitingStates(before as Pod).map(({ reason }) => reason)
   const { reason, message } =
@@ -363,7 +459,7 @@ const describePodStatus: Describer = (before, after) => {
   if (reason === undefined) return phase ?? describeContainerStatus(before as Pod, after as Pod)
   const { label } = describePodState(after as Pod)
   // The message of a back-off ends with the name and UID of the pod.
-  return describe('status', label, `reported ${OBJECT} as ${label}`, message?.replace(/ pod=\S+$/, ''))
+  return createDescription('status', label, `reported ${OBJECT} as ${label}`, message?.replace(/ pod=\S+$/, ''))
 }
 
 /** The scheduler usually nominates a node in the write that reports the pod as unschedulable. */
@@ -391,6 +487,7 @@ function addProblems(description: WriteDescription, problems: readonly Condition
   return { ...description, detail: texts.join('; ') }
 }
 
+/** Reports on the status of any kind: a new number of ready pods, else a new phase, else a changed condition. */
 const describeStatus: Describer = (before, after) => {
   const conditions = after.kind === 'Pod' ? [] : listChangedConditions(before, after)
   // Many operators set Progressing to False when they have finished.
@@ -406,7 +503,7 @@ const describeStatus: Describer = (before, after) => {
     const isFailure = countReadyPods(after) < Math.min(countReadyPods(before), desired ?? Infinity)
     const detail = condition === undefined ? '' : describeCondition(condition).label
     const facts = { readyCount: { before: countReadyPods(before), after: countReadyPods(after), desired } }
-    return { ...describe('readiness', label, `reported ${OBJECT} as ${label}`), isFailure, detail, facts }
+    return { ...createDescription('readiness', label, `reported ${OBJECT} as ${label}`), isFailure, detail, facts }
   }
   const phase = describePhase(before, after)
   if (phase !== undefined) return addProblems(phase, problems)
@@ -441,7 +538,7 @@ const DERIVED_FIELDS = new Set(
 
 /** The update that removes the last finalizers is never stored, because the API server removes the object instead. */
 function describeRemoval({ metadata }: ApiObject): WriteDescription {
-  const removal = describe('removal', 'remove', `completed the deletion of ${OBJECT}`)
+  const removal = createDescription('removal', 'remove', `completed the deletion of ${OBJECT}`)
   const finalizers = toList(metadata.finalizers).join(', ')
   return finalizers
     ? {
@@ -453,23 +550,10 @@ function describeRemoval({ metadata }: ApiObject): WriteDescription {
     : removal
 }
 
+/** The specific describers come first, because `describeStatus` accepts any kind. */
 const STATUS_DESCRIBERS = [describeBudget, describeAutoscaler, describeNomination, describePodStatus, describeStatus]
 
-function findDescription(describers: readonly Describer[], before: ApiObject, after: ApiObject) {
-  for (const describer of describers) {
-    const description = describer(before as CommonObject, after as CommonObject)
-    if (description !== undefined) return description
-  }
-  return undefined
-}
-
-interface WriteContext {
-  /** A controller's status, endpoints and Leases are summarized, but each field that a user writes is named. */
-  readonly isByUser?: boolean
-  /** The paths of the fields that have changed although both versions may have the same redacted value. */
-  readonly redactedFields?: readonly string[] | undefined
-}
-
+/** Lists the changed fields that a description may name. The values of a redacted field are unknown. */
 function listNamedFields(before: ApiObject, after: ApiObject, redactedFields: readonly string[]): FieldChange[] {
   const visible = listWrittenFields(before, after)
   const hidden = redactedFields.filter((path) => !visible.some((field) => field.path === path))
@@ -488,58 +572,4 @@ function isImpliedBy({ facts = {}, reason }: WriteDescription, field: FieldChang
   if (reason !== undefined && after === reason) return true
   if (facts.condition !== undefined) return isWithin(field, `status.conditions[${facts.condition.type}]`)
   return path === (facts.phase === undefined ? 'status.readyReplicas' : 'status.phase')
-}
-
-function describeUpdate(before: ApiObject, after: ApiObject, context: WriteContext): WriteDescription {
-  const { isByUser = false, redactedFields = [] } = context
-  const summary = findDescription([describeLease, describeEndpoints], before, after)
-  if (summary !== undefined && !isByUser) return summary
-  const report =
-    summary?.topic === 'routine' ? undefined : (summary ?? findDescription(STATUS_DESCRIBERS, before, after))
-
-  const fields = listNamedFields(before, after, redactedFields)
-  const status = fields.filter((field) => isWithin(field, 'status'))
-  const metadata = fields.filter((field) => isWithin(field, 'metadata'))
-  const spec = fields.filter((field) => !isWithin(field, 'status') && !isWithin(field, 'metadata'))
-  const namesStatus = isByUser || (report === undefined && !FULLY_DESCRIBED_KINDS.has(after.kind))
-  const namedStatus = namesStatus ? status.filter(({ path }) => isByUser || !path.endsWith('.observedGeneration')) : []
-  const toEdits = (part: readonly FieldChange[]): Edit[] => listEdits(part, before, after)
-  if (spec.length + metadata.length + namedStatus.length === 0) {
-    if (report === undefined)
-      return status.length === 0 ? ROUTINE_WRITE : { topic: 'routine', ...joinEdits(toEdits(status)) }
-    // Nothing tells which fields of a custom resource's status matter, so its sentence names them all.
-    const others = isCustomResource(after) ? status.filter((field) => !isImpliedBy(report, field)) : []
-    return { ...report, predicate: joinPredicates([report, ...toEdits(others)]) }
-  }
-
-  let topic: WriteDescription['topic'] = metadata.length > 0 ? 'metadata' : 'status'
-  if (report !== undefined && report.topic !== 'routine') topic = report.topic
-  if (spec.length > 0 && topic !== summary?.topic) topic = 'spec'
-  const { readyCount, ...reportedFacts } = report?.facts ?? {}
-  return {
-    ...report,
-    ...joinEdits([...toEdits(spec), ...(report ? [report] : []), ...toEdits(metadata), ...toEdits(namedStatus)]),
-    topic,
-    facts: { ...reportedFacts, ...findSpecFacts(before, after), ...findScale(fields) },
-    isNewTemplate: spec.some((field) => isWithin(field, 'spec.template')),
-  }
-}
-
-const joinEdits = (edits: readonly Edit[]): Edit => ({
-  label: joinLabels(edits.map(({ label }) => label)),
-  predicate: joinPredicates(edits),
-})
-
-/** `before` is undefined for a creation, and `after` for the removal from etcd. */
-export function describeWrite(
-  before: ApiObject | undefined,
-  after: ApiObject | undefined,
-  context: WriteContext = {},
-): WriteDescription {
-  if (before === undefined) return describe('create', 'create', `created ${OBJECT}`)
-  if (after === undefined)
-    return before.metadata.deletionTimestamp === undefined
-      ? describe('delete', 'delete', `deleted ${OBJECT}`)
-      : describeRemoval(before)
-  return findDescription([describeDeletion, describeBinding], before, after) ?? describeUpdate(before, after, context)
 }

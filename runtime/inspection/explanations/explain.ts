@@ -1,4 +1,18 @@
-/** Answers why something happened to an object, or why it is not happening. */
+/**
+ * Answers why something happened to an object, or why it is not happening. For example, `cluster.why('pod/api')` may
+ * give these lines, each with its time:
+ *
+ * ```text
+ * Why was Pod default/api deleted?
+ *   node-2 lost power
+ *   node-lifecycle-controller set Node node-2 to Ready=Unknown: no heartbeat for 50s
+ *   …
+ *   the pod is still Terminating: the kubelet on node-2 cannot confirm that its containers have stopped
+ * ```
+ *
+ * An explanation is made in two stages. The first produces a `Diagnosis`: the question, the changes to blame, and notes
+ * about the present. Then `render` follows those changes back through their causes, and keeps the most important lines.
+ */
 
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { ApiObject, Node, Pod, Service } from '#protocol/objects'
@@ -42,26 +56,8 @@ export function explainObject(trace: ClusterTrace, reference: string, step = Inf
   rejectMisspeltComponent(trace, reference)
   const key = resolveObjectKey(trace, reference)
   const object = snapshot.read(key)
-  const diagnosis = (object && diagnosePresent(snapshot, object)) ?? describeHistory(snapshot, key)
+  const diagnosis = (object && diagnosePresent(snapshot, object)) ?? diagnosePast(snapshot, key)
   return render(snapshot, key, addEtcdCauses(snapshot, key, addCapacityNotes(snapshot, object, diagnosis)))
-}
-
-/** What keeps a node is no problem of that node, so only a question gets it as an answer, and no failure. */
-function diagnosePresent(snapshot: TraceSnapshot, object: ApiObject): Diagnosis | undefined {
-  const problem = diagnoseWithHistory(snapshot, object)
-  if (!snapshot.getKey(object).startsWith('nodes/')) return problem
-  if (problem === undefined) return diagnoseAutoscaledNode(snapshot, object as Node)
-  const autoscaler = snapshot.readAutoscaler()
-  const scaleDown = [describeFailedRemoval(autoscaler, object), describeScaleDown(autoscaler, object)]
-  return { ...problem, notes: [...problem.notes, ...scaleDown] }
-}
-
-function addCapacityNotes(snapshot: TraceSnapshot, object: ApiObject | undefined, diagnosis: Diagnosis): Diagnosis {
-  if (object === undefined) return diagnosis
-  // An overload names its own bottleneck.
-  const showsOverload = diagnosis.changes.some((change) => change?.topic === 'overload')
-  const slowdown = showsOverload ? undefined : describeSlowdown(snapshot, object)
-  return { ...diagnosis, notes: [...diagnosis.notes, slowdown, ...describeBlockedAutoscalers(snapshot, object)] }
 }
 
 /**
@@ -79,11 +75,19 @@ export function explainBlockers(trace: ClusterTrace, keys: readonly string[]): E
   const snapshot = new TraceSnapshot(trace, Infinity)
   for (const key of keys) {
     const object = snapshot.read(key)
-    const diagnosis = object === undefined ? describeHistory(snapshot, key) : diagnoseWithHistory(snapshot, object)
+    const diagnosis = object === undefined ? diagnosePast(snapshot, key) : diagnoseWithHistory(snapshot, object)
     if (diagnosis !== undefined && !diagnosis.isIntended)
       return render(snapshot, key, addEtcdCauses(snapshot, key, diagnosis))
   }
   return undefined
+}
+
+/** Like `explainBlockers`, but if all have recovered, explains the latest time that one of them lost readiness. */
+export function explainProblem(trace: ClusterTrace, keys: readonly string[]): Explanation | undefined {
+  const setback = listChanges(trace).findLast(
+    ({ key, topic, isFailure }) => topic === 'readiness' && isFailure && keys.includes(key),
+  )
+  return explainBlockers(trace, keys) ?? (setback && explainChange(trace, setback))
 }
 
 /** Explains an alarm of etcd at the end of the trace, or else what a restore has done to one of the objects. */
@@ -95,14 +99,59 @@ export function explainEtcdProblem(trace: ClusterTrace, keys: readonly string[])
   return affected === undefined ? undefined : explainObject(trace, affected)
 }
 
-/** Like `explainBlockers`, but if all have recovered, explains the latest time that one of them lost readiness. */
-export function explainProblem(trace: ClusterTrace, keys: readonly string[]): Explanation | undefined {
-  const setback = listChanges(trace).findLast(
-    ({ key, topic, isFailure }) => topic === 'readiness' && isFailure && keys.includes(key),
+/**
+ * Turns a diagnosis into an explanation: the chain of changes, oldest first, and then the notes about the present.
+ *
+ * @param key The object whose name is shortened in the lines, for example to `the pod`.
+ */
+export function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosis): Explanation {
+  const { question, changes, notes, isAboutPresent = false } = diagnosis
+  const { trace, step } = snapshot
+  const present = [...new Set(notes.filter((note) => note !== undefined))]
+    // The first blocker is the symptom, and the last ones are its root.
+    .filter((_, i, all) => i === 0 || i > all.length - MAX_LINES / 2)
+    .map((text) => ({ atMs: trace.getTimeMs(step), step, text }))
+  const links = listLinks(
+    snapshot,
+    changes.filter((change) => change !== undefined),
+    isAboutPresent,
   )
-  return explainBlockers(trace, keys) ?? (setback && explainChange(trace, setback))
+  let limit = MAX_LINES - present.length
+  if (diagnosis.followsRequest) {
+    // One more line counts the omitted changes.
+    const needed = links.filter(({ rank }) => rank >= USER_EDIT_RANK).length + 1
+    limit = Math.max(limit, Math.min(needed, MAX_LINES))
+  }
+  const lines = [...toDraftLines(links, limit), ...present]
+  const fit = ({ keptLength = 0, ...line }: DraftLine): ExplanationLine => ({
+    ...line,
+    text: abbreviate(trace, key, line.text, Math.max(MAX_LINE_LENGTH, keptLength + 1)),
+  })
+  return { question, lines: lines.map(fit), faults: listFaultsAt(trace, step) }
 }
 
+/**
+ * Diagnoses what holds an object up now. For a node, it adds why the cluster autoscaler keeps or removes the node. That
+ * is no problem of the node, so `explainBlockers`, which explains failures, leaves it out.
+ */
+function diagnosePresent(snapshot: TraceSnapshot, object: ApiObject): Diagnosis | undefined {
+  const problem = diagnoseWithHistory(snapshot, object)
+  if (!snapshot.getKey(object).startsWith('nodes/')) return problem
+  if (problem === undefined) return diagnoseAutoscaledNode(snapshot, object as Node)
+  const autoscaler = snapshot.readAutoscaler()
+  const scaleDown = [describeFailedRemoval(autoscaler, object), describeScaleDown(autoscaler, object)]
+  return { ...problem, notes: [...problem.notes, ...scaleDown] }
+}
+
+function addCapacityNotes(snapshot: TraceSnapshot, object: ApiObject | undefined, diagnosis: Diagnosis): Diagnosis {
+  if (object === undefined) return diagnosis
+  // An overload names its own bottleneck.
+  const showsOverload = diagnosis.changes.some((change) => change?.topic === 'overload')
+  const slowdown = showsOverload ? undefined : describeSlowdown(snapshot, object)
+  return { ...diagnosis, notes: [...diagnosis.notes, slowdown, ...describeBlockedAutoscalers(snapshot, object)] }
+}
+
+/** Returns the question to which a change is the answer, such as `Why was Pod default/api deleted?`. */
 function askAbout(change: Change): string {
   const { key, revision, topic, objectName, label, phase, condition, isFailure } = change
   if (change.cloudCall !== undefined) return `Why did ${change.component} ask the cloud to ${label}?`
@@ -116,13 +165,14 @@ function askAbout(change: Change): string {
       : `Why is ${objectName} in the phase ${phase}?`
   }
   if (topic !== 'readiness') return `Why did ${objectName} change (${label})?`
-  if (condition?.type === 'Ready')
-    return `Why ${isFailure ? 'was' : 'is'} ${objectName} ${isFailure ? 'not ' : ''}ready?`
-  if (/^endpoints(lices\.|\/)|^services\//.test(key)) return `Why does ${objectName} have ${label}?`
+  if (condition?.type === 'Ready') return isFailure ? `Why was ${objectName} not ready?` : `Why is ${objectName} ready?`
+  const countsEndpoints = /^endpoints(lices\.|\/)|^services\//.test(key)
+  if (countsEndpoints) return `Why does ${objectName} have ${label}?`
   return isFailure ? `Why did ${objectName} drop to ${label}?` : `Why is ${objectName} ${label}?`
 }
 
-function describeHistory(snapshot: TraceSnapshot, key: string): Diagnosis {
+/** Diagnoses an object that is gone, or that nothing holds up, by the latest change that matters. */
+function diagnosePast(snapshot: TraceSnapshot, key: string): Diagnosis {
   const name = formatObjectKey(snapshot.trace, key)
   const object = snapshot.read(key)
   const overloads = object === undefined ? [] : listOverloads(snapshot, object)
@@ -165,7 +215,7 @@ function findLastEffect(snapshot: TraceSnapshot, change: Change): Change | undef
   if (change.topic !== 'spec' && change.topic !== 'create') return undefined
   return snapshot
     .listEffects([change])
-    .findLast((each) => !each.isBackground && !isWatchEvent(each) && rankLink(each, snapshot.changes) > 1)
+    .findLast((each) => !each.isBackground && !isWatchEvent(each) && rankLink(each, snapshot.changes) > MINOR_RANK)
 }
 
 /** Finds the latest change that matters. What happens to a Service shows in its EndpointSlices. */
@@ -173,8 +223,10 @@ function findResult(snapshot: TraceSnapshot, key: string): Change | undefined {
   const uid = key.startsWith('services/') ? snapshot.read(key)?.metadata.uid : undefined
   const endpoints = uid && snapshot.changes.findLast(({ ownerUid, topic }) => ownerUid === uid && topic === 'readiness')
   const hasReadiness = snapshot.findChange(key, ({ topic }) => topic === 'readiness') !== undefined
-  const isOutcome = ({ kind, topic, phase }: Change) =>
-    kind === 'write' && topic !== 'metadata' && !(hasReadiness && topic === 'status' && !isFinalPhase(phase))
+  const isOutcome = ({ kind, topic, phase }: Change): boolean => {
+    const isMinorReport = hasReadiness && topic === 'status' && !isFinalPhase(phase)
+    return kind === 'write' && topic !== 'metadata' && !isMinorReport
+  }
   const own = snapshot.findChange(key, isOutcome) ?? snapshot.findChange(key)
   return endpoints && endpoints.id > (own?.id ?? -1) ? endpoints : own
 }
@@ -222,27 +274,34 @@ function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
   }
 }
 
+/** The ranks of a change, from the least to the most important. */
+const HIDDEN_RANK = 0
+const MINOR_RANK = 1
+const ORDINARY_RANK = 2
+const FAILURE_RANK = 3
 const USER_EDIT_RANK = 4
 const COMMAND_RANK = 5
 const ESSENTIAL_RANK = 6
 
-/** Ranks a change by importance. A long explanation drops the lowest ranks first, and rank 0 is never shown. */
+/** Ranks a change by importance. A long explanation drops the lowest ranks first, and never shows `HIDDEN_RANK`. */
 function rankLink(change: Change, all: readonly Change[]): number {
   const { kind, topic, isFailure, isEviction, isUserEdit, component, cause } = change
   if (kind === 'command' || kind === 'fault' || topic === 'overload' || isEviction) return COMMAND_RANK
   // The autoscaler's calls are decisions. A call for one object, such as a Service or a disk, only carries one out.
-  if (change.cloudCall !== undefined) return change.cloudCall.objectKey === undefined ? COMMAND_RANK : 1
+  if (change.cloudCall !== undefined) return change.cloudCall.objectKey === undefined ? COMMAND_RANK : MINOR_RANK
   if (isUserEdit) return USER_EDIT_RANK
   const isFromUser = cause < 0 || all[cause]?.kind === 'command'
-  if (topic === 'metadata' && isFromUser) return 2
-  if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0
-  if (isFailure || (topic === 'kill' && change.reason !== undefined)) return 3
+  if (topic === 'metadata' && isFromUser) return ORDINARY_RANK
+  if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? ORDINARY_RANK : HIDDEN_RANK
+  if (isFailure || (topic === 'kill' && change.reason !== undefined)) return FAILURE_RANK
   const repeatsCommand = ['kubectl', 'helm'].includes(component) && all[cause]?.kind === 'command'
-  return kind === 'action' || topic === 'removal' || repeatsCommand ? 1 : 2
+  const isMinor = kind === 'action' || topic === 'removal' || repeatsCommand
+  return isMinor ? MINOR_RANK : ORDINARY_RANK
 }
 
 const POSSIBLE_CAUSE = 'this changed data that the container can read, but may be unrelated'
 
+/** A change in the chain of causes, which may become a line of the explanation. */
 interface Link {
   readonly change: Change
   readonly reason: string | undefined
@@ -251,10 +310,40 @@ interface Link {
   readonly count: number
 }
 
+/** Lists the changes in `results` with all their causes, oldest first, and ranks them. */
 function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutPresent: boolean): Link[] {
+  const all = snapshot.changes
+  const { chain, callReasons } = collectCauses(snapshot, results, isAboutPresent)
+  const possible = collectPossibleCauses(snapshot, chain, results)
+  const links = new Map<string, Link>()
+  for (const change of [...chain, ...possible].sort((a, b) => a.id - b.id)) {
+    if (possible.has(change)) {
+      // This rank is below that of a command, so a possible cause never takes the line of a traced one.
+      links.set(String(change.id), { change, reason: POSSIBLE_CAUSE, rank: USER_EDIT_RANK, count: 1 })
+      continue
+    }
+    const isEssential = results.includes(change) || callReasons.has(change)
+    const rank = isEssential ? ESSENTIAL_RANK : rankLink(change, all)
+    // A loop, such as that of a crashing container, is shown by its last round.
+    const id = change.kind === 'action' ? change.sentence : String(change.id)
+    const earlier = links.get(id)
+    links.delete(id)
+    links.set(id, {
+      change,
+      reason: callReasons.get(change) ?? change.reason,
+      rank: Math.max(rank, earlier?.rank ?? HIDDEN_RANK),
+      count: countPodActions(all, change) ?? (earlier?.count ?? 0) + 1,
+    })
+  }
+  return [...links.values()].filter(({ rank }) => rank > HIDDEN_RANK)
+}
+
+/** Returns `results` with their causes, and for each change that a failed call explains, the reason of that call. */
+function collectCauses(snapshot: TraceSnapshot, results: readonly Change[], isAboutPresent: boolean) {
   const all = snapshot.changes
   const chain = new Set(results)
   const callReasons = new Map<Change, string>()
+  // The loop also visits the causes that it adds to the set.
   for (const change of chain) {
     const original = isAboutPresent ? findCauseBeforeDelay(snapshot, change) : undefined
     const call = findFailedCall(snapshot.trace, change)
@@ -277,35 +366,24 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
     if (fault && kind === 'fault' && fault !== change) chain.delete(change)
     if (fault) chain.add(fault)
   }
+  return { chain, callReasons }
+}
+
+/** Returns the edits, or their commands, that may be to blame because a failing container can read the edited data. */
+function collectPossibleCauses(
+  snapshot: TraceSnapshot,
+  chain: ReadonlySet<Change>,
+  results: readonly Change[],
+): Set<Change> {
   const edits = [...chain].flatMap((change) => listPossibleCauses(snapshot, change, results.includes(change)))
   const possible = new Set<Change>()
   for (const edit of edits.filter((each) => !chain.has(each))) {
-    const cause = all[edit.cause]
+    const cause = snapshot.changes[edit.cause]
     const hasOwnCommand = cause?.kind === 'command' && !chain.has(cause)
     if (hasOwnCommand) possible.add(cause)
     if (!hasOwnCommand || edit.isUserEdit) possible.add(edit)
   }
-  const links = new Map<string, Link>()
-  for (const change of [...chain, ...possible].sort((a, b) => a.id - b.id)) {
-    if (possible.has(change)) {
-      // This rank is below that of a command, so a possible cause never takes the line of a traced one.
-      links.set(String(change.id), { change, reason: POSSIBLE_CAUSE, rank: USER_EDIT_RANK, count: 1 })
-      continue
-    }
-    const isEssential = results.includes(change) || callReasons.has(change)
-    const rank = isEssential ? ESSENTIAL_RANK : rankLink(change, all)
-    // A loop, such as that of a crashing container, is shown by its last round.
-    const id = change.kind === 'action' ? change.sentence : String(change.id)
-    const earlier = links.get(id)
-    links.delete(id)
-    links.set(id, {
-      change,
-      reason: callReasons.get(change) ?? change.reason,
-      rank: Math.max(rank, earlier?.rank ?? 0),
-      count: countPodActions(all, change) ?? (earlier?.count ?? 0) + 1,
-    })
-  }
-  return [...links.values()].filter(({ rank }) => rank > 0)
+  return possible
 }
 
 /** Counts the rounds of a loop in a pod up to a change. A chain of causes may skip some of them. */
@@ -337,7 +415,8 @@ function formatGap(omitted: readonly Link[]): string {
 const formatRepeats = (topic: Link['change']['topic'], count: number): string =>
   topic === 'probe' ? `on ${count} separate occasions` : `${count} times`
 
-function shorten(links: readonly Link[], limit: number): DraftLine[] {
+/** Returns at most `limit` lines. Minor links are dropped silently, and one line counts any others that must go. */
+function toDraftLines(links: readonly Link[], limit: number): DraftLine[] {
   const toLine = ({ change: { id, atMs, step, kind, topic, sentence }, reason, count }: Link): DraftLine => ({
     atMs,
     step,
@@ -345,43 +424,18 @@ function shorten(links: readonly Link[], limit: number): DraftLine[] {
     keptLength: kind === 'write' ? sentence.length : 0,
     text: `${sentence}${count > 1 ? ` (${formatRepeats(topic, count)})` : ''}${reason === undefined ? '' : `: ${reason}`}`,
   })
-  const minor = links.filter(({ rank }) => rank === 1).slice(0, Math.max(0, links.length - limit))
+  const minor = links.filter(({ rank }) => rank === MINOR_RANK).slice(0, Math.max(0, links.length - limit))
   const major = links.filter((link) => !minor.includes(link))
   if (major.length <= limit) return major.map(toLine)
+  // Up to `FAILURE_RANK`, only the position counts: the links after the opening go first, and the very first link last.
   const omitted = [...major.slice(OPENING_LINKS), ...major.slice(0, OPENING_LINKS).reverse()]
-    .sort((a, b) => Math.max(a.rank, 3) - Math.max(b.rank, 3))
+    .sort((a, b) => Math.max(a.rank, FAILURE_RANK) - Math.max(b.rank, FAILURE_RANK))
     .slice(0, major.length - limit + 1)
   const gap = major.filter((link) => omitted.includes(link))
   return major.flatMap((link) => {
     if (link === gap[0]) return { ...toLine(link), text: formatGap(gap), keptLength: Infinity }
     return omitted.includes(link) ? [] : toLine(link)
   })
-}
-
-export function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosis): Explanation {
-  const { question, changes, notes, isAboutPresent = false } = diagnosis
-  const { trace, step } = snapshot
-  const present = [...new Set(notes.filter((note) => note !== undefined))]
-    // The first blocker is the symptom, and the last ones are its root.
-    .filter((_, i, all) => i === 0 || i > all.length - MAX_LINES / 2)
-    .map((text) => ({ atMs: trace.getTimeMs(step), step, text }))
-  const links = listLinks(
-    snapshot,
-    changes.filter((change) => change !== undefined),
-    isAboutPresent,
-  )
-  let limit = MAX_LINES - present.length
-  if (diagnosis.followsRequest) {
-    // One more line counts the omitted changes.
-    const needed = links.filter(({ rank }) => rank >= USER_EDIT_RANK).length + 1
-    limit = Math.max(limit, Math.min(needed, MAX_LINES))
-  }
-  const lines = [...shorten(links, limit), ...present]
-  const fit = ({ keptLength = 0, ...line }: DraftLine): ExplanationLine => ({
-    ...line,
-    text: abbreviate(trace, key, line.text, Math.max(MAX_LINE_LENGTH, keptLength + 1)),
-  })
-  return { question, lines: lines.map(fit), faults: listFaultsAt(trace, step) }
 }
 
 /** Shortens the name of the object with this key, for example to `the pod`, and fits a message on one line. */

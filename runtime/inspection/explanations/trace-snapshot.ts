@@ -1,4 +1,16 @@
-/** The objects, changes and outages of a trace as of one step. */
+/**
+ * Reads a trace as of one step: which objects existed then, which changes had happened, and which outages were in
+ * effect. The diagnoses in this folder ask their questions through a snapshot, so they work for any moment of a run.
+ *
+ * ```ts
+ * const snapshot = new TraceSnapshot(trace, step)
+ * snapshot.get('pods', 'api', 'default') // The pod as it was at that step.
+ * snapshot.findDeletion('pods/default/api') // The change that deleted it, if one had by then.
+ * snapshot.findOutages(['kubelet'], 'node-2') // For example, the change `node-2 lost power`.
+ * ```
+ *
+ * An object's key is `resource/namespace/name`, with an empty namespace for a cluster-scoped object: `nodes//node-2`.
+ */
 
 import { deepEqual } from '#base/collections/equality'
 import { getControllerOf } from '#client/controller/owner-references'
@@ -49,28 +61,13 @@ const LEASES = 'leases.coordination.k8s.io'
 export const CONTROLLER_MANAGER = 'kube-controller-manager'
 export const SCHEDULER = 'kube-scheduler'
 export const BUILT_IN_WATCHERS: ReadonlySet<string> = new Set([CONTROLLER_MANAGER, SCHEDULER, 'kubelet', 'kube-proxy'])
-export const isWatchEvent = ({ watchedRevisions }: Change): boolean => watchedRevisions !== undefined
-export const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
-
-/** The key of a request with a `generateName` ends in `*`. */
-export const isAboutSameObject = ({ key }: Change, other: Change): boolean =>
-  key.endsWith('*') ? other.key.startsWith(key.slice(0, -1)) : other.key === key
-
-export const mergeHistories = (...histories: readonly (Partial<History> | undefined)[]): History => ({
-  changes: histories.flatMap((history) => history?.changes ?? []),
-  notes: histories.flatMap((history) => history?.notes ?? []),
-  awaited: histories.flatMap((history) => history?.awaited ?? []),
-  followsRequest: histories.some((history) => history?.followsRequest),
-})
-
-export const awaitControllerManager = (writes: AwaitedWrites['writes']): Partial<History> => ({
-  awaited: [{ program: CONTROLLER_MANAGER, writes }],
-})
 
 export class TraceSnapshot implements DiagnosisReader {
   readonly trace: ClusterTrace
   readonly step: number
+  /** The changes up to `step`. The `id` of a change is its index here. */
   readonly changes: readonly Change[]
+  /** The key of each object that `read` has returned. */
   private readonly keys = new WeakMap<ApiObject, string>()
 
   constructor(trace: ClusterTrace, step: number) {
@@ -130,10 +127,12 @@ export class TraceSnapshot implements DiagnosisReader {
   /** Finds the latest change of an object, back to its creation. What happened to its watch events does not count. */
   findChange(object: ApiObject | string, matches: (change: Change) => boolean = () => true): Change | undefined {
     const key = typeof object === 'string' ? object : this.getKey(object)
-    const change = this.changes.findLast(
-      (each) =>
-        each.key === key && ((!each.isBackground && !isWatchEvent(each) && matches(each)) || each.topic === 'create'),
-    )
+    const change = this.changes.findLast((each) => {
+      if (each.key !== key) return false
+      const isWanted = !each.isBackground && !isWatchEvent(each) && matches(each)
+      // The search stops at the creation, because earlier changes belong to another object of the same name.
+      return isWanted || each.topic === 'create'
+    })
     return change && matches(change) ? change : undefined
   }
 
@@ -179,6 +178,7 @@ export class TraceSnapshot implements DiagnosisReader {
   /** Lists the changes that followed from some of the given ones, oldest first. */
   listEffects(causes: readonly Change[]): Change[] {
     const ids = new Set(causes.map(({ id }) => id))
+    // A cause comes before its effects, so one pass that adds each effect to `ids` also finds the indirect ones.
     return this.changes.slice(Math.min(...ids)).filter(({ id, cause }) => ids.has(cause) && ids.add(id))
   }
 
@@ -195,10 +195,12 @@ export class TraceSnapshot implements DiagnosisReader {
       .findLast((each) => (keys.has(each.key) || effects.has(each)) && matches(each) && !this.isHarmlessResponse(each))
     if (latest === undefined) return undefined
     const resource = latest.key.split('/')[0]
-    const isRetry = (each: Change): boolean =>
-      each.kind === 'write' || each.topic === 'rejection'
-        ? each.component === latest.component && each.key.split('/')[0] === resource
-        : each.callee !== undefined && latest.key === ''
+    const isRetry = (each: Change): boolean => {
+      const isApiRequest = each.kind === 'write' || each.topic === 'rejection'
+      if (isApiRequest) return each.component === latest.component && each.key.split('/')[0] === resource
+      // A call of an external system is about no object, so its key is empty.
+      return each.callee !== undefined && latest.key === ''
+    }
     const isOvercome =
       this.listEffects([latest]).some(isRetry) ||
       this.changes.slice(latest.id).some((each) => isAboutSameObject(latest, each) && isRetry(each))
@@ -252,7 +254,8 @@ export class TraceSnapshot implements DiagnosisReader {
     const readiness = this.findChange(node, ({ topic }) => topic === 'readiness')
     // A restart does not explain why a node stays unready.
     const cause = this.changes[readiness?.cause ?? -1]
-    return { changes: cause && !cause.outage?.isOver ? [readiness] : [...outages, readiness], notes: [] }
+    const isExplainedByCause = cause !== undefined && !cause.outage?.isOver
+    return { changes: isExplainedByCause ? [readiness] : [...outages, readiness], notes: [] }
   }
 
   /** Finds the latest request for a pod of one of the controllers, if it was rejected. */
@@ -368,11 +371,12 @@ export class TraceSnapshot implements DiagnosisReader {
     const processes = this.trace.actors.filter(
       (actor) => programs.includes(actor.process.split('/')[0] ?? '') && (host ?? actor.host) === actor.host,
     )
-    const apiHosts = new Set(this.trace.actors.flatMap((actor) => (isEndpoint(actor.component) ? actor.host : [])))
+    const apiHosts = new Set(this.trace.actors.flatMap((actor) => (servesApi(actor.component) ? actor.host : [])))
     const affects = ({ kind, hosts, process }: Outage): boolean =>
       processes.some((actor) => {
         if (process !== undefined) return process === actor.process
         const [peer = ''] = hosts.filter((other) => other !== actor.host)
+        // A partition matters only if it separates the program from the API.
         return hosts.includes(actor.host) && (kind !== 'partition' || apiHosts.has(peer))
       })
     return this.changes.flatMap((change) =>
@@ -387,15 +391,16 @@ export class TraceSnapshot implements DiagnosisReader {
   blameControlPlane(program: string): History | undefined {
     const host = this.findLeaderHost(program)
     const renewal = this.changes.findLast(({ revision }) => revision?.key === `${LEASES}/kube-system/${program}`)
-    const isUnanswered = ({ step }: Change): boolean => step > (renewal?.decisionStep ?? -1)
+    const isSinceRenewal = ({ step }: Change): boolean => step > (renewal?.decisionStep ?? -1)
     const isLocal = ({ outage }: Change): boolean => outage?.kind !== 'partition'
     const programs = [program, 'kube-apiserver']
     const active = this.findOutages(programs, host).filter(isLocal)
     const recent = this.listOutageChanges(programs, host).map(({ change }) => change)
     const alarms = this.changes.filter(({ outage }) => outage?.kind === 'alarm')
     // After an outage has ended, the leader may still have to restart and to wait for its Lease.
-    const changes = [active, alarms, this.findQuorumLoss(host, isUnanswered), recent.filter(isLocal)]
-      .map((candidates) => candidates.filter(isUnanswered))
+    // The first of these lists with a change since the renewal takes the blame.
+    const changes = [active, alarms, this.findQuorumLoss(host, isSinceRenewal), recent.filter(isLocal)]
+      .map((candidates) => candidates.filter(isSinceRenewal))
       .find(({ length }) => length > 0)
     return changes && { changes, notes: [] }
   }
@@ -414,7 +419,10 @@ export class TraceSnapshot implements DiagnosisReader {
     return losses.filter(({ member }) => lacksQuorum || member === host).map(({ change }) => change)
   }
 
-  /** For the work of a new leader, finds the object's creation or its controller's new spec, if that waited for one. */
+  /**
+   * For a change that a new leader has made on taking over a Lease, finds the write that had been waiting for a leader:
+   * the creation of the object, or a new spec of its controller.
+   */
   findWaitingWrite({ key, ownerUid, cause }: Change): Change | undefined {
     const takeover = this.changes[cause]
     if (!takeover?.key.startsWith(`${LEASES}/`)) return undefined
@@ -433,4 +441,25 @@ export class TraceSnapshot implements DiagnosisReader {
   }
 }
 
-const isEndpoint = (component: string): boolean => component === 'kube-apiserver' || component === 'load-balancer'
+/** Whether a change is the interception of a watch event by a fault. */
+export const isWatchEvent = ({ watchedRevisions }: Change): boolean => watchedRevisions !== undefined
+
+/** Whether a change asks for something that a controller must then bring about. */
+export const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
+
+/** Whether two changes are about one object. The key of a request with a `generateName` ends in `*`. */
+export const isAboutSameObject = ({ key }: Change, other: Change): boolean =>
+  key.endsWith('*') ? other.key.startsWith(key.slice(0, -1)) : other.key === key
+
+export const mergeHistories = (...histories: readonly (Partial<History> | undefined)[]): History => ({
+  changes: histories.flatMap((history) => history?.changes ?? []),
+  notes: histories.flatMap((history) => history?.notes ?? []),
+  awaited: histories.flatMap((history) => history?.awaited ?? []),
+  followsRequest: histories.some((history) => history?.followsRequest),
+})
+
+export const awaitControllerManager = (writes: AwaitedWrites['writes']): Partial<History> => ({
+  awaited: [{ program: CONTROLLER_MANAGER, writes }],
+})
+
+const servesApi = (component: string): boolean => component === 'kube-apiserver' || component === 'load-balancer'

@@ -1,4 +1,15 @@
-/** Selects what the timeline diagram of a run shows: a model's states, components, pools, nodes, workloads, requests, commands and faults. */
+/**
+ * Turns a trace into the data of a timeline diagram, which `diagrams/timeline` draws. Time runs from left to right, and
+ * the diagram has three kinds of content:
+ *
+ * - A lane shows the successive states of one pod, node or component. Each state is a segment, whose tone is its
+ * colour.
+ * - A plot shows numbers over time, such as `Ready pods` or requests per second.
+ * - A mark is a vertical line for a command, a fault or a note, such as `partition node-1 – 4 hosts`.
+ *
+ * For example, a Deployment of three replicas becomes a section with three lanes and a plot of its ready pods. With a
+ * hundred replicas, the section has a plot of the pods by state, and lanes only for a few pods that have failed.
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import { addLatency, EMPTY_HISTOGRAM, summarizeLatency } from '#machines/container/network/latency'
@@ -55,7 +66,11 @@ const MODEL_TONES = { passed: 'healthy', failed: 'failed', inconclusive: 'waitin
 const POOL_TONES: readonly TimelineTone[] = ['healthy', 'ending', 'failed', 'starting']
 const ALL_TONES: readonly TimelineTone[] = ['completed', 'healthy', 'starting', 'waiting', 'ending', 'failed']
 
-/** @param options.isInteractive Links each interval with failed requests to the first of them. */
+/**
+ * Returns the timeline of a trace, limited to the time range and the objects of `filter`. Empty sections are left out.
+ *
+ * @param options.isInteractive Links each interval with failed requests to the first of them.
+ */
 export function selectTimeline(
   trace: ClusterTrace,
   filter: TimelineFilter = {},
@@ -65,6 +80,7 @@ export function selectTimeline(
   const { components: allComponents, nodes: allNodes, pods: allPods } = selectLanes(trace, filter)
   const results = listRequestResults(trace)
   const endMs = Math.min(getUntilMs(filter), findEndMs(trace, [...allComponents, ...allNodes, ...allPods], results))
+
   const clip = <Lane extends TimelineLane>(lanes: readonly Lane[]): Lane[] =>
     lanes
       .map((lane) => ({ ...lane, segments: clipSegments(lane.segments, startMs, endMs) }))
@@ -80,14 +96,12 @@ export function selectTimeline(
   // The inspector shows a conflict in a diagram of its own.
   const conflict = isInteractive ? undefined : selectConflict(trace)
   const operations = (conflict?.sections ?? []).map((section) => ({ ...section, lanes: clip(section.lanes) }))
+
+  const groupedLanes = [...operations, ...instances].flatMap(({ lanes }) => lanes)
+  const allLanes = [...groupedLanes, ...model, ...components, ...nodes, ...pods]
+  // The time axis may shorten a long period in which none of these times falls.
   const changesMs = [
-    ...[
-      ...[...operations, ...instances].flatMap(({ lanes }) => lanes),
-      ...model,
-      ...components,
-      ...nodes,
-      ...pods,
-    ].flatMap(({ segments }) => segments.flatMap((segment) => [segment.startMs, segment.endMs])),
+    ...allLanes.flatMap(({ segments }) => segments.flatMap((segment) => [segment.startMs, segment.endMs])),
     ...requests.flatMap(listOutageBoundsMs),
     ...marks.map(({ atMs }) => atMs),
   ]
@@ -97,7 +111,11 @@ export function selectTimeline(
     components.length > MAX_COMPONENT_LANES
       ? summarizeLanes('Components', 'components', components, [...ALL_TONES, 'standby'])
       : { title: 'Components', plots: [], lanes: components },
-    { title: POOLS_TITLE, plots: instances.map(({ label, lanes }) => countLanes(label, lanes, POOL_TONES)), lanes: [] },
+    {
+      title: POOLS_TITLE,
+      plots: instances.map(({ label, lanes }) => plotLaneCounts(label, lanes, POOL_TONES)),
+      lanes: [],
+    },
     nodes.length > MAX_NODE_LANES
       ? summarizeLanes('Nodes', 'nodes', nodes)
       : { title: 'Nodes', plots: [], lanes: nodes },
@@ -112,24 +130,6 @@ export function selectTimeline(
     marks,
     sections: sections.filter(({ plots, lanes }) => plots.length + lanes.length > 0),
   }
-}
-
-/** Returns the operations of a failure of `linearizable`, on a time axis of their own. */
-export function selectConflict(trace: ClusterTrace): TimelineDiagram | undefined {
-  const conflict = trace.markers.findLast(({ verdict }) => verdict)?.verdict?.conflict
-  return conflict && plotConflict(conflict, (atMs) => trace.findStepAt(atMs))
-}
-
-/** Each state of a model is awaited from the start of its event until its conditions are true. */
-export function createModelLane({ modelSteps }: ClusterTrace): TimelineLane {
-  const segments = modelSteps.flatMap(({ step, startMs, reachedAtMs, state, status }, i): TimelineSegment[] => {
-    const endMs = modelSteps[i + 1]?.startMs ?? Infinity
-    const label = status === 'passed' ? state : `${state}: ${status}`
-    const result = { step, startMs: reachedAtMs ?? startMs, endMs, label, tone: MODEL_TONES[status] }
-    if (result.startMs <= startMs) return [result]
-    return [{ step, startMs, endMs: result.startMs, label: `awaiting ${state}`, tone: 'waiting' }, result]
-  })
-  return { label: 'State', segments }
 }
 
 /** The selected pods come with their nodes, and a node that is the selected object comes with its pods. */
@@ -160,6 +160,7 @@ function findEndMs(trace: ClusterTrace, lanes: readonly TimelineLane[], results:
   const failuresMs = results.filter(({ counter }) => counter === 'failed').map(({ atMs }) => atMs)
   const hasLateEvent = [...changesMs, ...failuresMs].some((atMs) => lastMs - atMs < MIN_FINAL_STATE_MS)
   const isCutShort = hasLateEvent && trace.markers.some(({ kind }) => kind === 'failure')
+  // The axis shortens idle periods, so the extension is in proportion to the seconds in which something has changed.
   const busyMs = 1_000 * new Set(changesMs.map((atMs) => Math.floor(atMs / 1_000))).size
   return isCutShort ? lastMs + Math.min(MAX_FINAL_STATE_MS, MIN_FINAL_STATE_MS + busyMs / 4) : lastMs
 }
@@ -172,6 +173,24 @@ const clipSegments = (segments: readonly TimelineSegment[], fromMs: number, toMs
       endMs: Math.min(segment.endMs, toMs),
     }))
     .filter(({ startMs, endMs }) => startMs <= endMs)
+
+/** Returns the operations of a failure of `linearizable`, on a time axis of their own. */
+export function selectConflict(trace: ClusterTrace): TimelineDiagram | undefined {
+  const conflict = trace.markers.findLast(({ verdict }) => verdict)?.verdict?.conflict
+  return conflict && plotConflict(conflict, (atMs) => trace.findStepAt(atMs))
+}
+
+/** Each state of a model is awaited from the start of its event until its conditions are true. */
+export function createModelLane({ modelSteps }: ClusterTrace): TimelineLane {
+  const segments = modelSteps.flatMap(({ step, startMs, reachedAtMs, state, status }, i): TimelineSegment[] => {
+    const endMs = modelSteps[i + 1]?.startMs ?? Infinity
+    const label = status === 'passed' ? state : `${state}: ${status}`
+    const result = { step, startMs: reachedAtMs ?? startMs, endMs, label, tone: MODEL_TONES[status] }
+    if (result.startMs <= startMs) return [result]
+    return [{ step, startMs, endMs: result.startMs, label: `awaiting ${state}`, tone: 'waiting' }, result]
+  })
+  return { label: 'State', segments }
+}
 
 /** Replaces the markers of a host's links by one, such as `partition node-1 – 4 hosts`. */
 function foldPartitionMarkers(trace: ClusterTrace): TimelineMarker[] {
@@ -255,21 +274,21 @@ function createWorkloadSections(pods: readonly PodLane[]): TimelineSection[] {
     if (lanes.length > remainingLanes) return summarizeLanes(title, 'pods', lanes)
     remainingLanes -= lanes.length
     const wasReady = lanes.some(({ segments }) => segments.some(({ tone }) => tone === 'healthy'))
-    return { title, plots: wasReady && lanes.length > 1 ? [countLanes('Ready pods', lanes, ['healthy'])] : [], lanes }
+    return {
+      title,
+      plots: wasReady && lanes.length > 1 ? [plotLaneCounts('Ready pods', lanes, ['healthy'])] : [],
+      lanes,
+    }
   })
-  return others.length === 0
-    ? sections
-    : [
-        ...sections,
-        summarizeLanes(
-          `${others.length} more workloads`,
-          'pods',
-          others.flat().map((life) => joinLives([life])),
-        ),
-      ]
+  if (others.length === 0) return sections
+  const otherLanes = others.flat().map((life) => joinLives([life]))
+  return [...sections, summarizeLanes(`${others.length} more workloads`, 'pods', otherLanes)]
 }
 
-/** Puts the successive pods of one name in one lane. If their versions differ, each segment states its own. */
+/**
+ * Puts the successive pods of one name, such as a StatefulSet's `db-0`, in one lane. Each of these pods is a life.
+ * If their versions (the letters of their pod templates) differ, each segment states its own.
+ */
 export function joinLives(lives: readonly [PodLane, ...PodLane[]]): TimelineLane {
   const [{ label, object }] = lives
   const nodes = lives.flatMap(({ detail }) => detail ?? []).filter((node, i, all) => node !== all[i - 1])
@@ -283,6 +302,7 @@ export function joinLives(lives: readonly [PodLane, ...PodLane[]]): TimelineLane
 const prefixWithVersion = (segment: TimelineSegment): TimelineSegment =>
   segment.version === undefined ? segment : { ...segment, label: `${segment.version}: ${segment.label}` }
 
+/** Replaces too many lanes by a plot that counts them by state, and keeps a few lanes with failures as examples. */
 const summarizeLanes = (
   title: string,
   noun: string,
@@ -290,7 +310,7 @@ const summarizeLanes = (
   tones = ALL_TONES,
 ): TimelineSection => ({
   title,
-  plots: [countLanes(`${lanes.length} ${noun}, by state`, lanes, tones)],
+  plots: [plotLaneCounts(`${lanes.length} ${noun}, by state`, lanes, tones)],
   lanes: lanes.filter(hasFailed).slice(0, MAX_EXAMPLE_LANES),
 })
 
@@ -300,8 +320,8 @@ interface PlotLayer {
   readonly members: readonly TimelineSegment[]
 }
 
-/** Ready pods have a layer for each template. */
-function countLanes(label: string, lanes: readonly TimelineLane[], tones: readonly TimelineTone[]): TimelinePlot {
+/** Plots how many of the lanes have each tone at each time. Ready pods have a layer for each template. */
+function plotLaneCounts(label: string, lanes: readonly TimelineLane[], tones: readonly TimelineTone[]): TimelinePlot {
   const segments = lanes.flatMap((lane) => lane.segments)
   const layers = tones.flatMap((tone): PlotLayer[] => {
     const matching = segments.filter((segment) => segment.tone === tone)
@@ -326,13 +346,14 @@ function countLanes(label: string, lanes: readonly TimelineLane[], tones: readon
   return { label, tones: layers.map(({ tone }) => tone), versions: layers.map(({ version }) => version), samples }
 }
 
+/** The layers of a plot of requests, from the bottom up. */
 const COUNTERS = ['failed', 'succeeded'] as const
 
 interface CountedRequest extends TracedTrafficResult {
   readonly atMs: number
 }
 
-/** The path comes first, because a long label is truncated. */
+/** Turns `web:80/cart` into `/cart at web:80`. The path comes first, because a long label is truncated. */
 const formatUrlLabel = (url: string): string => url.replace(/^([^/]+)(\/.*)$/, '$2 at $1')
 
 /**
@@ -368,7 +389,8 @@ function plotRequests(
   // An interval that a skip cuts short has no sample unless a request failed, so the previous rate goes on.
   const indexes = periods.flatMap(([fromMs, toMs]) => {
     const first = Math.ceil((fromMs - startMs) / intervalMs)
-    return Array.from({ length: toIndex(toMs) + Number(toMs === endMs) - first }, (_, i) => first + i)
+    const end = toMs === endMs ? toIndex(toMs) + 1 : toIndex(toMs)
+    return Array.from({ length: end - first }, (_, i) => first + i)
   })
   return groupBy(all, ({ target }) => target).flatMap((results) => {
     const rates = new Map(indexes.map((index) => [index, COUNTERS.map(() => 0)]))
@@ -382,7 +404,8 @@ function plotRequests(
       totals[index] = (totals[index] ?? 0) + 1
     }
     const [failed = 0, succeeded = 0] = totals
-    if (failed === 0 && succeeded <= 1) return []
+    const isWorthPlotting = failed > 0 || succeeded > 1
+    if (!isWorthPlotting) return []
     const failures = results.filter(({ counter, atMs }) => counter === 'failed' && atMs >= startMs && atMs <= endMs)
     const links = groupBy(failures, ({ atMs }) => toIndex(atMs)).map(([{ atMs, step }]) => {
       const fromMs = startMs + toIndex(atMs) * intervalMs
@@ -415,6 +438,7 @@ function plotLatencies(all: readonly CountedRequest[], startMs: number, endMs: n
       const histogram = interval.reduce((sum, { durationMs }) => addLatency(sum, durationMs), EMPTY_HISTOGRAM)
       const { p50, p99 } = summarizeLatency(histogram)
       const atMs = startMs + toIndex(interval[0]) * intervalMs
+      // The layers of a plot are stacked, so the upper one is the difference.
       samples.set(atMs, [p50, p99 - p50])
       // The next interval replaces this sample if it has requests.
       samples.set(Math.min(endMs, atMs + intervalMs), [0, 0])
@@ -423,6 +447,7 @@ function plotLatencies(all: readonly CountedRequest[], startMs: number, endMs: n
   })
 }
 
+/** Lists the periods between the skips of idle time. */
 function listUnskippedPeriods(trace: ClusterTrace, startMs: number, endMs: number): [fromMs: number, toMs: number][] {
   const skips = trace.listSkips().filter(({ fromMs, toMs }) => toMs > startMs && fromMs < endMs)
   return [startMs, ...skips.map(({ toMs }) => toMs)]
@@ -430,6 +455,7 @@ function listUnskippedPeriods(trace: ClusterTrace, startMs: number, endMs: numbe
     .filter(([fromMs, toMs]) => fromMs <= toMs)
 }
 
+/** Returns the times at which the failures in a plot of requests begin and end. */
 function listOutageBoundsMs({ samples }: TimelinePlot): number[] {
   const first = samples.findIndex(([, [failed]]) => failed !== 0)
   const last = samples.findLastIndex(([, [failed]]) => failed !== 0)

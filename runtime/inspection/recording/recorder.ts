@@ -1,4 +1,17 @@
-/** Observes a cluster, or an actor system without Kubernetes, and produces the chunks of a {@link ClusterTrace}. */
+/**
+ * Records a run of a cluster, or of an actor system without Kubernetes, as the plain data of a {@link ClusterTrace}.
+ *
+ * ```ts
+ * const recorder = new TraceRecorder(cluster)
+ * cluster.run('30s')
+ * const trace = new ClusterTrace().append(recorder.takeChunk())
+ * recorder.stop()
+ * ```
+ *
+ * The recorder subscribes to the actor system. `recordDelivery` adds a step for each event that an actor handles, and
+ * `recordOperation` adds one for what is done from outside, such as a command or a fault. Everything collects in
+ * `pending` until `takeChunk` hands it over, so a viewer can follow a run that is still going on.
+ */
 
 import type { AnyStateMachine, StateValue, StateValueMap } from 'xstate'
 import { EMBEDDED_STEP_EVENT, getAddressHost } from '#actor-model/contract'
@@ -131,14 +144,17 @@ export class TraceRecorder {
   readonly redactor: SecretRedactor
   private readonly actors: TracedActor[] = []
   private readonly actorIds = new Map<string, number>()
+  /** The addresses of the actors whose stop has not been recorded yet. */
   private readonly running = new Set<string>()
   private readonly requests = new RequestTracker((address) => this.actors[this.actorIds.get(address) ?? -1]?.process)
   private readonly programActors: ProgramActorRecorder
+  /** A template holds the fields that many steps share; see `addStep`. */
   private readonly templateIds = new Map<string, number>()
   private readonly transitionIds = new Map<string, Map<object, number>>()
   private readonly resourceNames = new Set<string>()
   /** The step of each delivery by its number, and of each fault by the ID of its operation. */
   private readonly stepsByDelivery = new Map<number, number>()
+  /** For each step so far, whether it is background work. Its length is the number of steps. */
   private readonly backgroundSteps: boolean[] = []
   /** The first step of the script's latest command without an actor, unless Helm's first request never arrived. */
   private commandStep: number | undefined
@@ -148,15 +164,21 @@ export class TraceRecorder {
   private readonly etcdMarkers = new EtcdMarkerFinder()
   private readonly faultPeriods: FaultPeriodTracker | SimulationFaultTracker
   private readonly podTemplates = new TemplateHistory()
+  /** The lists of the next chunk. */
   private pending = createChunkLists()
   /** The unredacted objects before and after each pending update, by the index of its revision. */
   private readonly pendingUpdates = new Map<number, readonly [ApiObject, ApiObject]>()
   private readonly assumptions = new Set<string>()
-  private topology: unknown
+  private lastTopology: unknown
   private mayHaveNewTopology = false
-  private notes: unknown
+  /** The actor system's `notes` when the assumptions were last read. New notes may hold a new assumption. */
+  private lastNotes: unknown
+  /** The receiver of the latest delivery. */
   private lastAddress = ''
   private helmStartStep = -1
+  /**
+   * The latest step that announces a fault or a planned operation. It is the cause of the messages that carry it out.
+   */
   private lastAnnouncement = -1
   /** The first step of what the fault scheduler is applying, and the actor system's step count at that time. */
   private faultStart: { readonly step: number; readonly systemSteps: number } | undefined
@@ -173,32 +195,11 @@ export class TraceRecorder {
     this.causes = this.objects && new CauseTracker(this.objects)
     this.programActors = new ProgramActorRecorder(system, this.redactor, {
       addStatechart: (statechart) => this.pending.statecharts.push(statechart),
-      addActor: (...actor) => this.describeActor(...actor),
+      addActor: (...actor) => this.addTracedActor(...actor),
       addStep: (step, details) => this.addStep(step, payloads ? details : {}),
       stopActor: (id) => this.pending.stops.push([id, this.stepCount - 1]),
     })
-    this.recordWrites(0)
-    this.recordTopology(0)
-    for (const [address, { incarnation, snapshot, timers }] of system.internals.actors) {
-      const actor = this.addActor(address, incarnation.logic.id, incarnation.parent ?? '', incarnation.process)
-      this.causes?.addActor(address, incarnation, snapshot.context, this.stepCount)
-      this.addStep(
-        { actor, label: 'already running', states: listActiveStatePaths(snapshot.value) },
-        payloads
-          ? {
-              patches: diffActorContexts(undefined, snapshot.context),
-              timers: timers.map(({ key, due }) => [key, due]),
-            }
-          : {},
-      )
-    }
-    for (const [address, { incarnation, snapshot }] of cluster ? system.internals.actors : []) {
-      if (incarnation.logic.id !== 'container') continue
-      this.addContainer(address, snapshot.context as ContainerContext, 0)
-      this.programActors.addRunningActors(address, snapshot.context as ContainerContext)
-    }
-    this.pending.actors = addOpenStreams(this.pending.actors, system)
-    this.mark('note', 'Trace starts')
+    this.recordInitialState()
     const stopDeliveries = system.observers.trace.subscribe((record, around) => this.recordDelivery(record, around))
     const stopOperations = system.observers.operations.subscribe((...args) => this.recordOperation(...args))
     const stopInterceptions = getClusterObservers(system).interceptions.subscribe((interception) =>
@@ -268,6 +269,34 @@ export class TraceRecorder {
     return { firstStep: this.stepCount - pending.steps.length, ...settings, ...pending, revisions }
   }
 
+  /** Records the objects, hosts and actors that exist before the first step, because a trace can begin at any time. */
+  private recordInitialState(): void {
+    const { system, cluster } = this
+    this.recordWrites(0)
+    this.recordTopology(0)
+    for (const [address, { incarnation, snapshot, timers }] of system.internals.actors) {
+      const actor = this.addActor(address, incarnation.logic.id, incarnation.parent ?? '', incarnation.process)
+      this.causes?.addActor(address, incarnation, snapshot.context, this.stepCount)
+      this.addStep(
+        { actor, label: 'already running', states: listActiveStatePaths(snapshot.value) },
+        this.hasPayloads
+          ? {
+              patches: diffActorContexts(undefined, snapshot.context),
+              timers: timers.map(({ key, due }) => [key, due]),
+            }
+          : {},
+      )
+    }
+    for (const [address, { incarnation, snapshot }] of cluster ? system.internals.actors : []) {
+      if (incarnation.logic.id !== 'container') continue
+      this.addContainer(address, snapshot.context as ContainerContext, 0)
+      this.programActors.addRunningActors(address, snapshot.context as ContainerContext)
+    }
+    this.pending.actors = addOpenStreams(this.pending.actors, system)
+    this.mark('note', 'Trace starts')
+  }
+
+  /** Adds the step in which an actor has handled an event. */
   private recordDelivery(record: TraceRecord, snapshots: ActorStepSnapshots): void {
     const { after, call = 0, process = record.to, transitions = [], incarnation } = snapshots
     const { to, from, event, machine } = record
@@ -322,25 +351,32 @@ export class TraceRecorder {
     )
     this.stepsByDelivery.set(record.n, step)
     this.lastAddress = to
-    if (this.objects !== undefined) {
-      for (const action of listActions(record, after?.context, (uid) => this.objects?.findPodKey(uid))) {
-        const faultId = action.type === 'probe' && action.isFailure && this.causes?.findProbeFault(to)
-        this.addAction({ ...action, ...identifyPod(after?.context), step, ...(faultId && { faultId }) })
-      }
-      if (this.hasPayloads) this.recordActivities(record, snapshots, step)
-      this.recordProgramActivity(record, snapshots, step)
-      this.recordTrafficResult(record, snapshots, step)
-      if (machine === 'etcd' && changesEtcdMembers(snapshots)) this.mayHaveNewTopology = true
-      if (mayChangeCloud(record)) this.mayHaveNewTopology = true
-      if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
-      for (const marker of this.etcdMarkers.list(record, after?.context)) this.addMarker({ ...marker, step })
-      for (const host of listDeletedByPool(record)) this.leavingHosts.add(host)
-      for (const marker of this.instanceMarkers.list(record)) this.addMarker({ ...marker, step })
-      for (const marker of listCommandMarkers(record)) this.addMarker({ ...marker, step })
-    }
-    if (isStart && from === '' && isXStateSnapshot(after)) this.recordSpawn(to, step)
+    this.recordClusterFacts(record, snapshots, step)
+    const isStartedFromOutside = isStart && from === ''
+    if (isStartedFromOutside && isXStateSnapshot(after)) this.recordSpawn(to, step)
     if (record.crash !== undefined)
       this.addMarker({ step, kind: 'warning', text: `${to} crashed: ${record.crash.split('\n')[0]}` })
+  }
+
+  /** Records what a step means in terms of Kubernetes: its actions, requests, writes and markers. */
+  private recordClusterFacts(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
+    if (this.objects === undefined) return
+    const { to, event, machine } = record
+    const { after } = snapshots
+    for (const action of listActions(record, after?.context, (uid) => this.objects?.findPodKey(uid))) {
+      const faultId = action.type === 'probe' && action.isFailure && this.causes?.findProbeFault(to)
+      this.addAction({ ...action, ...identifyPod(after?.context), step, ...(faultId && { faultId }) })
+    }
+    if (this.hasPayloads) this.recordActivities(record, snapshots, step)
+    this.recordProgramActivity(record, snapshots, step)
+    this.recordTrafficResult(record, snapshots, step)
+    if (machine === 'etcd' && changesEtcdMembers(snapshots)) this.mayHaveNewTopology = true
+    if (mayChangeCloud(record)) this.mayHaveNewTopology = true
+    if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
+    for (const marker of this.etcdMarkers.list(record, after?.context)) this.addMarker({ ...marker, step })
+    for (const host of listDeletedByPool(record)) this.leavingHosts.add(host)
+    for (const marker of this.instanceMarkers.list(record)) this.addMarker({ ...marker, step })
+    for (const marker of listCommandMarkers(record)) this.addMarker({ ...marker, step })
   }
 
   private recordSpawn(address: string, step: number): void {
@@ -413,7 +449,7 @@ export class TraceRecorder {
     if (this.lastAddress.startsWith('etcd/')) this.recordWrites(this.stepCount - 1)
     if (this.mayHaveNewTopology) this.recordTopology(this.stepCount - 1)
     this.mayHaveNewTopology = false
-    if (this.system.notes !== this.notes) this.recordAssumptions()
+    if (this.system.notes !== this.lastNotes) this.recordAssumptions()
     const checkStopped = (address: string): void => {
       if (actors.has(address) || !this.running.has(address)) return
       const id = this.actorIds.get(address) ?? -1
@@ -427,6 +463,7 @@ export class TraceRecorder {
     this.programActors.stopEndedActors(this.lastAddress)
   }
 
+  /** Records what a test or the fault scheduler does to the actor system from outside. */
   private recordOperation(...[operation, atMs, { id, isScheduled }]: Parameters<OperationListener>): void {
     if (this.cluster !== undefined) learnOperation(this.redactor, operation)
     if (operation.op === 'skip') return this.recordSkip(atMs, operation.toMs)
@@ -533,7 +570,7 @@ export class TraceRecorder {
   }
 
   private recordAssumptions(): void {
-    this.notes = this.system.notes
+    this.lastNotes = this.system.notes
     for (const assumption of this.cluster?.assumptions ?? []) {
       const text = `${formatSimulationGapOccurrence(assumption)}: ${assumption.assumed}`
       if (!this.assumptions.has(text)) this.addMarker({ step: this.stepCount - 1, kind: 'assumption', text })
@@ -555,7 +592,9 @@ export class TraceRecorder {
         ...(object && { json: JSON.stringify(omitSecretValues(object)) }),
         ...(restoresTemplate && { restoresTemplate }),
       })
-      if (resource.name !== 'events' || object === undefined || step === 0 || revision.isRestored) continue
+      const isEventWrittenInRun =
+        resource.name === 'events' && object !== undefined && step !== 0 && !revision.isRestored
+      if (!isEventWrittenInRun) continue
       const { type, involvedObject, reason, message } = object as Event
       const text = `${involvedObject?.kind} ${involvedObject?.name}: ${reason}: ${message}`
       this.addMarker({ step, kind: type === 'Warning' ? 'warning' : 'event', text, cause: revision.cause })
@@ -564,8 +603,8 @@ export class TraceRecorder {
 
   private recordTopology(step: number): void {
     const topology = this.cluster ? readTopology(this.cluster, this.leavingHosts) : readSystemTopology(this.system)
-    if (deepEqual(topology, this.topology)) return
-    this.topology = topology
+    if (deepEqual(topology, this.lastTopology)) return
+    this.lastTopology = topology
     this.pending.topologies.push({ step, ...topology })
   }
 
@@ -577,7 +616,8 @@ export class TraceRecorder {
     this.pending.resources.push({ ...description, schema: {} })
   }
 
-  private describeActor(address: string, machine: string, parentAddress: string, process: string): number {
+  /** Adds an actor to the trace and returns its ID. The actors inside a container's program are added only this way. */
+  private addTracedActor(address: string, machine: string, parentAddress: string, process: string): number {
     const parent = this.actorIds.get(parentAddress) ?? -1
     const runtime = machine === 'pod-sandbox' ? this.cluster?.options.runtime : undefined
     const component = this.cluster ? (runtime ?? getComponentName(address, process, this.actors[parent])) : address
@@ -598,7 +638,7 @@ export class TraceRecorder {
 
   /** Adds an actor of the actor system, which `catchUp` then watches. */
   private addActor(address: string, machine: string, parentAddress: string, process: string): number {
-    const id = this.describeActor(address, machine, parentAddress, process)
+    const id = this.addTracedActor(address, machine, parentAddress, process)
     this.actorIds.set(address, id)
     this.running.add(address)
     this.addStatechart(machine)
@@ -617,6 +657,10 @@ export class TraceRecorder {
     this.pending.statecharts.push({ ...statechart, id: machine })
   }
 
+  /**
+   * Adds a step and returns its index. To keep a trace small, the fields that repeat are stored once, as a template,
+   * and the cause is stored as a distance.
+   */
   private addStep(step: Partial<TraceStep>, details: TraceStepDetails = {}): number {
     const { atMs = this.system.now, actor = -1, sender = -1, cause = -1, reason, requestOutcome, messageKind } = step
     const { label = '', states = [], transitions = [], isRequest = false, isBackground = false } = step

@@ -1,4 +1,19 @@
-/** Keeps Secret values and tokens out of traces and other output, which people share. */
+/**
+ * Keeps Secret values and tokens out of traces and other output, which people share. A redactor learns the values of
+ * the Secrets that it is shown, and then hides them wherever they appear:
+ *
+ * ```ts
+ * const redactor = new SecretRedactor()
+ * redactor.learnObject({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { key: 'hunter42' } })
+ * redactor.redactText('login with hunter42 failed') // 'login with <redacted> failed'
+ * redactor.redactText('redis://:x@cache') // 'redis://:<redacted>@cache'
+ * ```
+ *
+ * `findSecrets` has the four searches: for whole values in their usual encodings, for what is left of a shortened
+ * value, for an ordinary setting beside its key, and for credentials that are recognized by their form, as in the last
+ * line.
+ */
+
 import { base64 } from '@scure/base'
 import { tryCall } from '#actor-model/base/try-call'
 import { isRecord } from '#base/collections/records'
@@ -71,22 +86,15 @@ export interface RedactorState {
   readonly settings: readonly string[]
 }
 
-let source = (): SecretRedactor | undefined => undefined
-
-/** Only Node.js can follow a test across an `await`, so the output filter says which test is running. */
-export function setTestRedactorSource(find: typeof source): void {
-  source = find
-}
-
-/** Returns the redactor of the running test or command, if there is one. */
-export const findTestRedactor = (): SecretRedactor | undefined => source()
-
+/** Remembers secret values through its `learn…` and `add…` methods, and hides them through its `redact…` methods. */
 export class SecretRedactor {
+  /** The texts to hide. Each encoding of a value is an entry of its own. */
   private readonly values = new SubstringIndex()
   /** The values, in base64, whose encodings are all known. */
   private readonly learned = new Set<string>()
   /** The entries of Secrets, as `key=value`, whose values are hidden only beside their keys. */
   private readonly settings: Set<string>
+  /** The names that stay visible even if a Secret has the same text; see `addPublicName`. */
   private readonly publicNames = new SubstringIndex()
   /** The names of workloads and accounts. A value that is a part of one becomes a public name itself. */
   private readonly applicationNames: Set<string>
@@ -175,7 +183,9 @@ export class SecretRedactor {
     // A shell collapses the whitespace in an unquoted `$VALUE`.
     const collapsed = [...lines, text.trim()].map((each) => each.replaceAll(/[ \t\n]+/g, ' '))
     for (const line of new Set([...lines, ...collapsed])) {
-      if (line.length < MIN_SEARCHED_LENGTH || (line !== text.trim() && YAML_SECTION.test(line))) continue
+      if (line.length < MIN_SEARCHED_LENGTH) continue
+      const isSectionOfFile = line !== text.trim() && YAML_SECTION.test(line)
+      if (isSectionOfFile) continue
       for (const form of [...listEncodings(line), ...listHostForms(line)]) this.addValue(form)
     }
     if (!text.trim().includes('\n')) for (const form of listEmbeddedBase64(text.trim())) this.addValue(form)
@@ -197,6 +207,7 @@ export class SecretRedactor {
   private findValues(text: string): TextRange[] {
     const values = this.values.find(text).filter((range) => !isInsideWord(text, range))
     if (values.length === 0) return values
+    // For each position of the text, this holds the furthest end of the public names that cover it, or 0.
     const nameEnds = new Uint32Array(text.length)
     for (const name of this.publicNames.find(text)) {
       if (isInsideWord(text, name)) continue
@@ -224,7 +235,10 @@ export class SecretRedactor {
     })
   }
 
-  /** This only saves time. A fragment of fewer than four characters counts only after a quote. */
+  /**
+   * Lists the values that may match the characters around an ellipsis. This only saves time: a fragment of fewer than
+   * four characters counts only after a quote, so without a quote, a value must contain `before` or `after`.
+   */
   private listFragmentCandidates(before: string, after: string): readonly string[] {
     const key = `${before}…${after}`
     const parts = [before, after].filter((part) => part.length === MIN_SEARCHED_LENGTH)
@@ -292,6 +306,16 @@ export class SecretRedactor {
   }
 }
 
+let testRedactorSource = (): SecretRedactor | undefined => undefined
+
+/** Only Node.js can follow a test across an `await`, so the output filter says which test is running. */
+export function setTestRedactorSource(find: typeof testRedactorSource): void {
+  testRedactorSource = find
+}
+
+/** Returns the redactor of the running test or command, if there is one. */
+export const findTestRedactor = (): SecretRedactor | undefined => testRedactorSource()
+
 /** Returns a Secret without its values, however short they are. Other objects pass through. */
 export function omitSecretValues(object: ApiObject): ApiObject {
   if (object.kind !== 'Secret') return object
@@ -334,6 +358,7 @@ function isInsideWord(text: string, { start, end }: TextRange): boolean {
   return SHORT_WORD.test(text.slice(start, end)) && /[a-z]/i.test(neighbours)
 }
 
+/** Finds the matches of the patterns. The first group of a pattern, such as `?password=`, stays visible. */
 function findCredentialsByForm(text: string, forms = CREDENTIAL_FORMS): TextRange[] {
   if (!CREDENTIAL_HINT.test(text)) return []
   return forms
@@ -361,8 +386,8 @@ function* findFragmentsBefore(text: string, end: number, value: string): Generat
     const isPrefix = length === last + 1
     // Chai leaves as little as one character of a string in an array or object.
     const isWholeString = text[start - 1] === "'" && text[end] === '…'
-    if (length >= MIN_FRAGMENT_LENGTH || (isPrefix && (length >= MIN_SEARCHED_LENGTH || isWholeString)))
-      yield { start, end }
+    const isTellingPrefix = isPrefix && (length >= MIN_SEARCHED_LENGTH || isWholeString)
+    if (length >= MIN_FRAGMENT_LENGTH || isTellingPrefix) yield { start, end }
   }
 }
 

@@ -1,4 +1,18 @@
-/** A recorded run as plain data, and the queries that the inspector and the diagrams make on it. */
+/**
+ * A recorded run as plain data, and the queries that the inspector and the diagrams make on it.
+ *
+ * A trace is a list of steps. Most steps are one event that one actor handled, and name the earlier step that caused
+ * them. Everything else, such as the versions of objects and the markers of faults, refers to a step by its index:
+ *
+ * ```ts
+ * const trace = recordTrace(cluster, () => cluster.run('30s'))
+ * const step = trace.findStepAt(20_000)
+ * trace.listObjects('pods', step) // The versions of the pods that existed at 20s of simulated time.
+ * ```
+ *
+ * A recorder produces `TraceChunk`s, which are compact and can be saved as JSON. `ClusterTrace` joins and indexes them.
+ * The types after that class describe the entries of its lists.
+ */
 
 import type { ResourceInfo } from '#api/schema/schema'
 import type { FailedConnection, PendingConnection } from '#machines/container/network/types'
@@ -14,6 +28,160 @@ import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { Interception } from '#runtime/faults/observers'
 import type { AffectedPart, Outage } from './outages.ts'
+
+/** A record of a simulation, indexed by actor and by object. A step in it is one event that one actor handled. */
+export class ClusterTrace {
+  seed = 0
+  /** The namespace of a name that gives none. */
+  defaultNamespace = 'default'
+  /** The simulated date at power-on, in milliseconds since 1970. */
+  epochMs = 0
+  /** Whether the trace is of a Kubernetes cluster, and not of a simulation without Kubernetes. */
+  isCluster = true
+  /** Every event that an actor handled, in order. */
+  readonly steps: TraceStep[] = []
+  readonly actors: (TracedActor & { readonly steps: number[]; stoppedAt: number })[] = []
+  /** The revisions of each object by key, oldest first. */
+  readonly objects = new Map<string, ObjectRevision[]>()
+  readonly markers: TimelineMarker[] = []
+  readonly faults: TracedFault[] = []
+  readonly actions: TracedAction[] = []
+  readonly activities: TracedActivity[] = []
+  readonly containers: TracedContainer[] = []
+  readonly requests: TracedRequest[] = []
+  readonly trafficResults: TracedTrafficResult[] = []
+  readonly logLines: TracedLogLine[] = []
+  readonly modelSteps: TracedModelStep[] = []
+  readonly topologies: TopologySnapshot[] = []
+  readonly statecharts = new Map<string, Statechart>()
+  readonly resources = new Map<string, ResourceInfo>()
+  private readonly templates: SharedTraceStepFields[] = []
+  /** The details of each chunk, and the step at which it begins. */
+  private readonly details: { readonly step: number; readonly lines: LazyTraceChunk['details'] }[] = []
+  private readonly actorsByAddress = new Map<string, number[]>()
+  /** The values of `objects`, by the resource in their keys. */
+  private readonly historiesByResource = new Map<string, ObjectRevision[][]>()
+
+  /** @throws {RangeError} When the chunk does not continue this trace. */
+  append(chunk: LazyTraceChunk): this {
+    if (chunk.firstStep !== this.steps.length)
+      throw new RangeError(`expected a trace chunk that starts at step ${this.steps.length}, got ${chunk.firstStep}`)
+    this.seed = chunk.seed
+    this.defaultNamespace = chunk.defaultNamespace ?? 'default'
+    this.epochMs = chunk.epochMs
+    this.isCluster = chunk.isCluster
+    for (const template of chunk.templates) this.templates.push(template)
+    for (const actor of chunk.actors) {
+      addToGroup(this.actorsByAddress, actor.address, this.actors.length)
+      this.actors.push({ steps: [], stoppedAt: Infinity, ...actor })
+    }
+    for (const [atMs, actor, sender, stepsSinceCause, template] of chunk.steps) {
+      const step = this.steps.length
+      this.actors[actor]?.steps.push(step)
+      const cause = stepsSinceCause > 0 ? step - stepsSinceCause : -1
+      this.steps.push({ atMs, actor, sender, cause, ...(this.templates[template] as SharedTraceStepFields) })
+    }
+    for (const [id, step] of chunk.stops) {
+      const actor = this.actors[id]
+      if (actor !== undefined) actor.stoppedAt = step
+    }
+    for (const revision of chunk.revisions) this.addRevision(revision)
+    if (chunk.steps.length > 0) this.details.push({ step: chunk.firstStep, lines: chunk.details })
+    for (const marker of chunk.markers) this.markers.push(marker)
+    for (const fault of chunk.faults) this.faults.push(fault)
+    for (const action of chunk.actions) this.actions.push(action)
+    for (const activity of chunk.activities) this.activities.push(activity)
+    for (const container of chunk.containers) this.containers.push(container)
+    for (const request of chunk.requests) this.requests.push(request)
+    for (const result of chunk.trafficResults) this.trafficResults.push(result)
+    for (const line of chunk.logLines) this.logLines.push(line)
+    for (const modelStep of chunk.modelSteps) this.modelSteps.push(modelStep)
+    for (const topology of chunk.topologies) this.topologies.push(topology)
+    for (const statechart of chunk.statecharts) this.statecharts.set(statechart.id, statechart)
+    for (const resource of chunk.resources) this.resources.set(resource.name, resource)
+    return this
+  }
+
+  /** @internal */
+  protected addRevision(revision: ObjectRevision): void {
+    const { key } = revision
+    const history = addToGroup(this.objects, key, revision)
+    if (history.length === 1) addToGroup(this.historiesByResource, getResource(key), history)
+  }
+
+  /** Returns the simulated time of a step, in milliseconds. */
+  getTimeMs(step: number): number {
+    return this.steps[step]?.atMs ?? 0
+  }
+
+  /** Returns the last step at or before a simulated time. */
+  findStepAt(timeMs: number): number {
+    return Math.max(
+      0,
+      findLastAtMost(this.steps, timeMs, ({ atMs }) => atMs),
+    )
+  }
+
+  /** Lists the skips of idle time, in order. */
+  listSkips(): TracedSkip[] {
+    return this.markers.flatMap(({ step, toMs }) =>
+      toMs === undefined ? [] : { step, fromMs: this.getTimeMs(step), toMs },
+    )
+  }
+
+  getDetails(step: number): TraceStepDetails {
+    const chunk = findAtStep(this.details, step)
+    return JSON.parse(chunk?.lines.at(step - chunk.step) ?? '{}') as TraceStepDetails
+  }
+
+  /** Lists the ids of the actors that are running at a step. */
+  listRunningActors(step: number): number[] {
+    return this.actors.flatMap(({ firstStep, stoppedAt }, id) => (firstStep <= step && step < stoppedAt ? id : []))
+  }
+
+  /** @internal Lists the ids of the actors that have had an address, oldest first. */
+  listIncarnations(address: string): readonly number[] {
+    return this.actorsByAddress.get(address) ?? []
+  }
+
+  /**
+   * Returns the id of the actor that had most recently started at an address by a given step. If none had started yet,
+   * it returns the first one that starts later.
+   */
+  findActor(address: string, step: number): number {
+    const incarnations = this.listIncarnations(address)
+    const latest = incarnations.findLast((id) => (this.actors[id]?.firstStep ?? 0) <= step)
+    return latest ?? incarnations[0] ?? -1
+  }
+
+  /** Returns the paths of an actor's active states at a step. */
+  getStates(actor: number, step: number): readonly string[] {
+    const steps = this.actors[actor]?.steps ?? []
+    return this.steps[steps[findLastAtMost(steps, step, Number)] ?? -1]?.states ?? []
+  }
+
+  /** Lists the objects of a resource that exist at a step. */
+  listObjects(resource: string, step: number): ObjectRevision[] {
+    // The resource may be followed by a namespace.
+    const prefix = `${resource}/`
+    const existing: ObjectRevision[] = []
+    for (const history of this.historiesByResource.get(getResource(prefix)) ?? []) {
+      const latest = findAtStep(history, step)
+      if (latest?.json !== undefined && latest.key.startsWith(prefix)) existing.push(latest)
+    }
+    return existing
+  }
+
+  /** Yields a step and then its causes, newest first. */
+  *walkCauses(step: number): Generator<number> {
+    for (let id = step; this.steps[id] !== undefined; id = this.steps[id]?.cause ?? -1) yield id
+  }
+}
+
+/** The result of `recordTrace`, which you can pass to the drawing functions and to `writeReport`. */
+export interface RecordedTrace extends ClusterTrace {
+  readonly chunk: TraceChunk
+}
 
 /** One incarnation of an actor. Actors and steps are identified by their index in the trace; -1 means none. */
 export interface TracedActor {
@@ -476,158 +644,4 @@ function addToGroup<T>(groups: Map<string, T[]>, key: string, item: T): T[] {
   group.push(item)
   groups.set(key, group)
   return group
-}
-
-/** The result of `recordTrace`, which you can pass to the drawing functions and to `writeReport`. */
-export interface RecordedTrace extends ClusterTrace {
-  readonly chunk: TraceChunk
-}
-
-/** A record of a simulation, indexed by actor and by object. A step in it is one event that one actor handled. */
-export class ClusterTrace {
-  seed = 0
-  /** The namespace of a name that gives none. */
-  defaultNamespace = 'default'
-  /** The simulated date at power-on, in milliseconds since 1970. */
-  epochMs = 0
-  /** Whether the trace is of a Kubernetes cluster, and not of a simulation without Kubernetes. */
-  isCluster = true
-  /** Every event that an actor handled, in order. */
-  readonly steps: TraceStep[] = []
-  readonly actors: (TracedActor & { readonly steps: number[]; stoppedAt: number })[] = []
-  /** The revisions of each object by key, oldest first. */
-  readonly objects = new Map<string, ObjectRevision[]>()
-  readonly markers: TimelineMarker[] = []
-  readonly faults: TracedFault[] = []
-  readonly actions: TracedAction[] = []
-  readonly activities: TracedActivity[] = []
-  readonly containers: TracedContainer[] = []
-  readonly requests: TracedRequest[] = []
-  readonly trafficResults: TracedTrafficResult[] = []
-  readonly logLines: TracedLogLine[] = []
-  readonly modelSteps: TracedModelStep[] = []
-  readonly topologies: TopologySnapshot[] = []
-  readonly statecharts = new Map<string, Statechart>()
-  readonly resources = new Map<string, ResourceInfo>()
-  private readonly templates: SharedTraceStepFields[] = []
-  /** The details of each chunk, and the step at which it begins. */
-  private readonly details: { readonly step: number; readonly lines: LazyTraceChunk['details'] }[] = []
-  private readonly actorsByAddress = new Map<string, number[]>()
-  /** The values of `objects`, by the resource in their keys. */
-  private readonly historiesByResource = new Map<string, ObjectRevision[][]>()
-
-  /** @throws {RangeError} When the chunk does not continue this trace. */
-  append(chunk: LazyTraceChunk): this {
-    if (chunk.firstStep !== this.steps.length)
-      throw new RangeError(`expected a trace chunk that starts at step ${this.steps.length}, got ${chunk.firstStep}`)
-    this.seed = chunk.seed
-    this.defaultNamespace = chunk.defaultNamespace ?? 'default'
-    this.epochMs = chunk.epochMs
-    this.isCluster = chunk.isCluster
-    for (const template of chunk.templates) this.templates.push(template)
-    for (const actor of chunk.actors) {
-      addToGroup(this.actorsByAddress, actor.address, this.actors.length)
-      this.actors.push({ steps: [], stoppedAt: Infinity, ...actor })
-    }
-    for (const [atMs, actor, sender, stepsSinceCause, template] of chunk.steps) {
-      const step = this.steps.length
-      this.actors[actor]?.steps.push(step)
-      const cause = stepsSinceCause > 0 ? step - stepsSinceCause : -1
-      this.steps.push({ atMs, actor, sender, cause, ...(this.templates[template] as SharedTraceStepFields) })
-    }
-    for (const [id, step] of chunk.stops) {
-      const actor = this.actors[id]
-      if (actor !== undefined) actor.stoppedAt = step
-    }
-    for (const revision of chunk.revisions) this.addRevision(revision)
-    if (chunk.steps.length > 0) this.details.push({ step: chunk.firstStep, lines: chunk.details })
-    for (const marker of chunk.markers) this.markers.push(marker)
-    for (const fault of chunk.faults) this.faults.push(fault)
-    for (const action of chunk.actions) this.actions.push(action)
-    for (const activity of chunk.activities) this.activities.push(activity)
-    for (const container of chunk.containers) this.containers.push(container)
-    for (const request of chunk.requests) this.requests.push(request)
-    for (const result of chunk.trafficResults) this.trafficResults.push(result)
-    for (const line of chunk.logLines) this.logLines.push(line)
-    for (const modelStep of chunk.modelSteps) this.modelSteps.push(modelStep)
-    for (const topology of chunk.topologies) this.topologies.push(topology)
-    for (const statechart of chunk.statecharts) this.statecharts.set(statechart.id, statechart)
-    for (const resource of chunk.resources) this.resources.set(resource.name, resource)
-    return this
-  }
-
-  /** @internal */
-  protected addRevision(revision: ObjectRevision): void {
-    const { key } = revision
-    const history = addToGroup(this.objects, key, revision)
-    if (history.length === 1) addToGroup(this.historiesByResource, getResource(key), history)
-  }
-
-  /** Returns the simulated time of a step, in milliseconds. */
-  getTimeMs(step: number): number {
-    return this.steps[step]?.atMs ?? 0
-  }
-
-  /** Returns the last step at or before a simulated time. */
-  findStepAt(timeMs: number): number {
-    return Math.max(
-      0,
-      findLastAtMost(this.steps, timeMs, ({ atMs }) => atMs),
-    )
-  }
-
-  /** Lists the skips of idle time, in order. */
-  listSkips(): TracedSkip[] {
-    return this.markers.flatMap(({ step, toMs }) =>
-      toMs === undefined ? [] : { step, fromMs: this.getTimeMs(step), toMs },
-    )
-  }
-
-  getDetails(step: number): TraceStepDetails {
-    const chunk = findAtStep(this.details, step)
-    return JSON.parse(chunk?.lines.at(step - chunk.step) ?? '{}') as TraceStepDetails
-  }
-
-  /** Lists the ids of the actors that are running at a step. */
-  listRunningActors(step: number): number[] {
-    return this.actors.flatMap(({ firstStep, stoppedAt }, id) => (firstStep <= step && step < stoppedAt ? id : []))
-  }
-
-  /** @internal Lists the ids of the actors that have had an address, oldest first. */
-  listIncarnations(address: string): readonly number[] {
-    return this.actorsByAddress.get(address) ?? []
-  }
-
-  /**
-   * Returns the id of the actor that had most recently started at an address by a given step. If none had started yet,
-   * it returns the first one that starts later.
-   */
-  findActor(address: string, step: number): number {
-    const incarnations = this.listIncarnations(address)
-    const latest = incarnations.findLast((id) => (this.actors[id]?.firstStep ?? 0) <= step)
-    return latest ?? incarnations[0] ?? -1
-  }
-
-  /** Returns the paths of an actor's active states at a step. */
-  getStates(actor: number, step: number): readonly string[] {
-    const steps = this.actors[actor]?.steps ?? []
-    return this.steps[steps[findLastAtMost(steps, step, Number)] ?? -1]?.states ?? []
-  }
-
-  /** Lists the objects of a resource that exist at a step. */
-  listObjects(resource: string, step: number): ObjectRevision[] {
-    // The resource may be followed by a namespace.
-    const prefix = `${resource}/`
-    const existing: ObjectRevision[] = []
-    for (const history of this.historiesByResource.get(getResource(prefix)) ?? []) {
-      const latest = findAtStep(history, step)
-      if (latest?.json !== undefined && latest.key.startsWith(prefix)) existing.push(latest)
-    }
-    return existing
-  }
-
-  /** Yields a step and then its causes, newest first. */
-  *walkCauses(step: number): Generator<number> {
-    for (let id = step; this.steps[id] !== undefined; id = this.steps[id]?.cause ?? -1) yield id
-  }
 }

@@ -1,4 +1,14 @@
-/** Words each row as a short sentence. A shared lane names the node, and the container if its pod has several. */
+/**
+ * Words the arrows and notes of a sequence diagram. `describeGroup` takes the events of one row, and returns a label
+ * and a grey sublabel. For the starts of three pods' containers, it returns:
+ *
+ * ```ts
+ * { label: 'start web-A1, web-A2, web-A3', sublabel: 'on node-1, node-2, node-3' }
+ * ```
+ *
+ * The kubelets of all nodes usually share one lane, so the words name the node. They also name the container if its pod
+ * has several. `web-A1` is the short name of a pod; see `names.ts`.
+ */
 
 import { uniqueBy } from '#actor-model/base/collections'
 import type {
@@ -32,18 +42,83 @@ import {
   usesRecreate,
 } from './subjects.ts'
 import type { EventGroup, SequenceEvent } from './types.ts'
+import { MIN_WAIT_MS } from './waits.ts'
 
 interface Sentence {
   readonly label: string
+  /** The parts of the sublabel. Empty and false ones are left out. */
   readonly details: readonly (string | false | undefined)[]
 }
-
-import { MIN_WAIT_MS } from './waits.ts'
 
 const MAX_LISTED_DETAILS = 3
 const TAINT_DOMAINS = new Set(['node.kubernetes.io', 'node.cloudprovider.kubernetes.io'])
 
-/** Returns the name of an event's object. A short name needs no namespace, because it is unique. */
+export function describeGroup(trace: ClusterTrace, group: EventGroup): { label: string; sublabel?: string } {
+  const [{ kind, topic }] = group
+  const describe = kind === 'write' || topic === 'request' ? describeWrites : describeActions
+  const { label, details } = describe(trace, group)
+  const sublabel = shortenNames(trace, joinDetails(details))
+  return { label: shortenNames(trace, label), ...(sublabel && { sublabel }) }
+}
+
+/** Words writes and requests to the API server, such as `scale ReplicaSet web-B from 1 to 2`. */
+function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
+  const [first] = group
+  const { topic, label, scale } = first
+  const objects = formatObjects(trace, group)
+  const summary = describeRelease(trace, first) ?? describeNamespaceConditions(trace, group)
+  if (summary !== undefined) return summary
+  const details = [...listDetails(trace, group), ...listCircumstances(trace, first)]
+  if (first.isBinding) return { label: formatBindings(trace, group), details }
+  if (scale !== undefined) {
+    const prefix = first.isRollback ? 'rollback: ' : ''
+    return { label: `${prefix}scale ${objects} from ${scale.before} to ${scale.after}`, details }
+  }
+  if (topic === 'create' || topic === 'delete')
+    return { label: `${label} ${objects}`, details: [describeObject(trace, first), ...details] }
+  const isLabelVerb = topic === 'request' || (topic === 'removal' && !first.removesFinalizers)
+  if (isLabelVerb) return { label: `${label} ${objects}`, details }
+  const showsTrend = first.readyCount !== undefined && (group.length > 1 || !isAboutWorkload(first))
+  let predicate = showsTrend ? formatCounts(group) : label
+  if (first.taints !== undefined && !first.isUserEdit) predicate = describeTaints(trace, first)
+  return { label: describeClaimUpdate(trace, first) ?? `${formatSubject(trace, group)}: ${predicate}`, details }
+}
+
+/** Words what changes no API object, such as the start of a container or the new rules of a Service on a node. */
+function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
+  const [{ topic, label, isFailure }] = group
+  const subject = formatSubject(trace, group)
+  if (topic === 'rules') return describeRules(trace, group)
+  if (topic === 'cri') return { label, details: [formatHosts(group)] }
+  if (topic === 'start') {
+    const isAgain = group.every((event) => hasRunBefore(trace, event))
+    return {
+      label: `start ${subject}${isAgain ? ' again' : ''}`,
+      details: [formatHosts(group), ...describeStart(trace, group)],
+    }
+  }
+  // A signal that counts as a failure is the SIGKILL at the end of the grace period.
+  if (topic === 'signal' && !isFailure)
+    return { label: `stop ${subject}`, details: [`${label} ${formatHosts(group)}`, describeObject(trace, group[0])] }
+  if (topic === 'exit')
+    return { label: `${subject}: ${label}`, details: [...listDetails(trace, group), describeObject(trace, group[0])] }
+  if (topic === 'scheduling') {
+    if (group.length > 1) return { label, details: [] }
+    return { label: `${label} for ${subject}`, details: listDetails(trace, group) }
+  }
+  return { label: subject === '' ? label : `${subject}: ${label}`, details: listDetails(trace, group) }
+}
+
+/** A full stop needs no semicolon after it. */
+function joinDetails(details: Sentence['details']): string {
+  const parts = details.flatMap((detail) => detail || [])
+  return parts.map((part, i) => (i === parts.length - 1 || part.endsWith('.') ? part : `${part};`)).join(' ')
+}
+
+/**
+ * Returns the name of an event's object. A pod's short name is unique, so it needs no namespace. An EndpointSlice is
+ * named by its Service, as in `EndpointSlice of web`.
+ */
 export function formatName(trace: ClusterTrace, event: SequenceEvent): string {
   const [, namespace] = event.key.split('/')
   const prefix = !namespace || namespace === 'default' ? '' : `${namespace}/`
@@ -61,7 +136,7 @@ export function formatObjects(trace: ClusterTrace, group: Readonly<EventGroup>):
   return `${kind}${names.size > 1 ? 's' : ''} ${formatNames([...names])}`.trim()
 }
 
-/** Like {@link formatObjects}, but a pod needs no kind. */
+/** Like {@link formatObjects}, but a pod needs no kind, and may get its container: `init container setup of web-A1`. */
 function formatSubject(trace: ClusterTrace, group: EventGroup): string {
   const [first] = group
   const pod = isAboutPod(first) ? (readSubject(trace, first) as Pod | undefined) : undefined
@@ -94,7 +169,10 @@ export function formatCounts(group: readonly Pick<Change, 'label' | 'readyCount'
   return [...earlier, group.at(-1)?.label].join(' → ')
 }
 
-/** Reasons that differ in more than an address are listed with their objects. */
+/**
+ * Returns the reason that the events share, or else each distinct reason with the name of an object. Reasons that
+ * differ only in the object's name or IP address count as one.
+ */
 function listReasons(trace: ClusterTrace, group: EventGroup): (string | undefined)[] {
   if (group.every(({ reason }) => reason === group[0].reason)) return [group[0].reason]
   const explained = group.filter(({ reason }) => reason)
@@ -138,8 +216,9 @@ function formatBindings(trace: ClusterTrace, group: EventGroup): string {
   return `bind ${group.map((event, i) => `${formatName(trace, event)} to ${nodes[i]}`).join(', ')}`
 }
 
-/** The name of a CronJob's Job ends with the scheduled time of its run, in minutes. */
+/** Says that a new Job is a run that its CronJob had put off, or else gives the Job's `backoffLimit`. */
 function describeJob(trace: ClusterTrace, event: SequenceEvent): string {
+  // A CronJob names each Job after itself and the scheduled time of the run, in minutes.
   const jobKey = event.key.replace('jobs.batch', 'cronjobs.batch')
   const hasWaited = trace.activities.some(
     ({ key, step, scheduledAtMs }) =>
@@ -162,6 +241,7 @@ function describeObject(trace: ClusterTrace, event: SequenceEvent): string | und
     return replicas === undefined ? undefined : `replicas: ${replicas}`
   }
   const version = findPodVersion(trace, event.key, event.step, event.podUid)
+  // A short name, such as `web-B2`, already has the letter of the template.
   return version && shortenNames(trace, getName(event)) === getName(event) ? `template ${version}` : undefined
 }
 
@@ -256,28 +336,7 @@ function describeTaints(trace: ClusterTrace, event: SequenceEvent): string {
   return before && after ? describeWrite(shortenTaintKeys(before), shortenTaintKeys(after)).label : event.label
 }
 
-function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
-  const [first] = group
-  const { topic, label, scale } = first
-  const objects = formatObjects(trace, group)
-  const summary = describeRelease(trace, first) ?? describeNamespaceConditions(trace, group)
-  if (summary !== undefined) return summary
-  const details = [...listDetails(trace, group), ...listCircumstances(trace, first)]
-  if (first.isBinding) return { label: formatBindings(trace, group), details }
-  if (scale !== undefined) {
-    const prefix = first.isRollback ? 'rollback: ' : ''
-    return { label: `${prefix}scale ${objects} from ${scale.before} to ${scale.after}`, details }
-  }
-  if (topic === 'create' || topic === 'delete')
-    return { label: `${label} ${objects}`, details: [describeObject(trace, first), ...details] }
-  if (topic === 'request' || (topic === 'removal' && !first.removesFinalizers))
-    return { label: `${label} ${objects}`, details }
-  const showsTrend = first.readyCount !== undefined && (group.length > 1 || !isAboutWorkload(first))
-  let predicate = showsTrend ? formatCounts(group) : label
-  if (first.taints !== undefined && !first.isUserEdit) predicate = describeTaints(trace, first)
-  return { label: describeClaimUpdate(trace, first) ?? `${formatSubject(trace, group)}: ${predicate}`, details }
-}
-
+/** Words a change of the rules by which nodes route a Service's connections to its endpoints. */
 function describeRules(trace: ClusterTrace, group: EventGroup): Sentence {
   const [{ endpointIps, step, reason }] = group
   const service = formatObjects(trace, group)
@@ -310,41 +369,4 @@ function describeStart(trace: ClusterTrace, group: EventGroup): string[] {
     claims.length > 0 ? `mounts ${formatNames(claims)}` : '',
     delay * 1_000 >= MIN_WAIT_MS ? `readiness delay: ${delay}s` : '',
   ]
-}
-
-function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
-  const [{ topic, label, isFailure }] = group
-  const subject = formatSubject(trace, group)
-  if (topic === 'rules') return describeRules(trace, group)
-  if (topic === 'cri') return { label, details: [formatHosts(group)] }
-  if (topic === 'start') {
-    const isAgain = group.every((event) => hasRunBefore(trace, event))
-    return {
-      label: `start ${subject}${isAgain ? ' again' : ''}`,
-      details: [formatHosts(group), ...describeStart(trace, group)],
-    }
-  }
-  if (topic === 'signal' && !isFailure)
-    return { label: `stop ${subject}`, details: [`${label} ${formatHosts(group)}`, describeObject(trace, group[0])] }
-  if (topic === 'exit')
-    return { label: `${subject}: ${label}`, details: [...listDetails(trace, group), describeObject(trace, group[0])] }
-  if (topic === 'scheduling') {
-    if (group.length > 1) return { label, details: [] }
-    return { label: `${label} for ${subject}`, details: listDetails(trace, group) }
-  }
-  return { label: subject === '' ? label : `${subject}: ${label}`, details: listDetails(trace, group) }
-}
-
-/** A full stop needs no semicolon after it. */
-function joinDetails(details: Sentence['details']): string {
-  const parts = details.flatMap((detail) => detail || [])
-  return parts.map((part, i) => (i === parts.length - 1 || part.endsWith('.') ? part : `${part};`)).join(' ')
-}
-
-export function describeGroup(trace: ClusterTrace, group: EventGroup): { label: string; sublabel?: string } {
-  const [{ kind, topic }] = group
-  const describe = kind === 'write' || topic === 'request' ? describeWrites : describeActions
-  const { label, details } = describe(trace, group)
-  const sublabel = shortenNames(trace, joinDetails(details))
-  return { label: shortenNames(trace, label), ...(sublabel && { sublabel }) }
 }
