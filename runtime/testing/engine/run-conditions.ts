@@ -1,10 +1,17 @@
 /**
- * The `always`, `sometimes` and `eventually` conditions of one run. See docs/concepts/waiting.md.
+ * Implements the calls `always`, `sometimes` and `eventually` of a test script, for one run. docs/concepts/waiting.md
+ * states their rules for users.
  *
- * An action is a command or a fault of the script. A stability window is the time for which an `eventually` must stay
- * true. Generated faults are those that a search injects, and a tested period is a time in which a condition could
- * notice one. They are timed from anchors, which are points of the script such as its third command. `clock.catchUp`
- * observes what a real cluster has done while the script computed.
+ *     always('web is up', …)              // Is evaluated from now on, after each change. False fails the run.
+ *     kubectl.scale('deployment/web', 3)
+ *     eventually('web has 3 pods', …)     // Advances time until it is true. Its stability window then begins.
+ *     kubectl.scale('deployment/web', 2)  // `beginAction` first lets that window end.
+ *
+ * - An action is a command or a fault of the script.
+ * - A stability window is the time for which an `eventually` must stay true, by default a minute.
+ * - Generated faults are those that a search injects. They are timed from anchors, which are points of the script such
+ *   as its third command. A tested period is a time in which a condition could notice such a fault.
+ * - `clock.catchUp` observes what a real cluster has done while the script computed. In a simulation, it does nothing.
  */
 
 import { rejectExtraArguments } from '#actor-model/options/arguments'
@@ -13,7 +20,7 @@ import { UsageError } from '#actor-model/options/usage-error'
 import { REQUEST_CPU_TOPIC } from '#machines/container/cpu/types'
 import { rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
 import { isObserving } from '#runtime/cluster/waits/default-limits'
-import { resolveWait, type WaitOptions } from '#runtime/cluster/waits/waiting'
+import { resolveWait, type StatusFreshness, type WaitOptions } from '#runtime/cluster/waits/waiting'
 import { getClusterObservers, type LoadChange } from '#runtime/faults/observers'
 import type { ClockSampler } from './evaluation/clock-sampler.ts'
 import { type AlwaysHandle, type ClusterPredicate, Condition, throwIfViolated } from './evaluation/condition.ts'
@@ -145,31 +152,10 @@ export class RunConditions {
       stopVerifying()
       period.toMs = cluster.now
       this.actions.markLastActionChecked()
+      // A change to a variable of the script triggers no observer, so the condition is evaluated one last time.
       this.run.guard(verify)()
     }
     return refuseUnknownMembers({ stop }, 'the handle of always', { cures: { end: 'Write stop().' } })
-  }
-
-  /**
-   * Calls `check` when the run ends, unless it has failed. It serves checks of the whole history since the simulated time
-   * `sinceMs`, such as `linearizable`.
-   *
-   * @internal
-   */
-  checkAtEnd(name: string, sinceMs: number, check: () => void): void {
-    const { diagnostics, generatedFaults } = this.run
-    if (this.isFinished) throw new UsageError(`${name}: called after the scenario ended. Remove timers and callbacks.`)
-    if (!this.hasCheckAtEnd) this.actions.anchorFaults({ isOrigin: true })
-    this.hasCheckAtEnd = true
-    generatedFaults.addTestedPeriod(sinceMs, Infinity)
-    diagnostics.countCheck(name)
-    this.run.onFinish(() => {
-      try {
-        if (!diagnostics.hasFailure) check()
-      } catch (error) {
-        this.run.end(error)
-      }
-    })
   }
 
   /** Evaluates the condition now and after each change, until it is true. It must be true in some run of the test. */
@@ -199,7 +185,9 @@ export class RunConditions {
     this.run.generatedFaults.addTestedPeriod(this.actions.firstActionMs ?? 0, cluster.now)
     pending.add([eventually])
     // A condition that advances time would disturb the script's other waits, so its window is completed here.
-    pending.advanceUntil(() => !pending.has(eventually) || (eventually.isReached && !eventually.advancesTime))
+    const mayScriptContinue = (): boolean =>
+      !pending.has(eventually) || (eventually.isReached && !eventually.advancesTime)
+    pending.advanceUntil(mayScriptContinue)
     // The monitor warns if the condition turns false after it has passed.
     const regression = new RegressionMonitor(this.run, eventually, predicate)
     const update = this.run.guard(() => regression.update(!pending.has(eventually), this.run.isLookingAhead))
@@ -218,6 +206,28 @@ export class RunConditions {
     if (requests.every(({ stableUntilMs }) => stableUntilMs === undefined)) awaitTimedFaults(this.run.cluster)
     this.pending.add(conditions)
     this.pending.complete()
+  }
+
+  /**
+   * Calls `check` when the run ends, unless it has failed. It serves checks of the whole history since the simulated time
+   * `sinceMs`, such as `linearizable`.
+   *
+   * @internal
+   */
+  checkAtEnd(name: string, sinceMs: number, check: () => void): void {
+    const { diagnostics, generatedFaults } = this.run
+    if (this.isFinished) throw new UsageError(`${name}: called after the scenario ended. Remove timers and callbacks.`)
+    if (!this.hasCheckAtEnd) this.actions.anchorFaults({ isOrigin: true })
+    this.hasCheckAtEnd = true
+    generatedFaults.addTestedPeriod(sinceMs, Infinity)
+    diagnostics.countCheck(name)
+    this.run.onFinish(() => {
+      try {
+        if (!diagnostics.hasFailure) check()
+      } catch (error) {
+        this.run.end(error)
+      }
+    })
   }
 
   /**
@@ -273,17 +283,7 @@ export class RunConditions {
     if (isNeeded()) {
       cluster.clock.catchUp()
       const freshness = awaitStabilityWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
-      for (const condition of this.activeAlways) {
-        const problem = condition.findStaleness(freshness)
-        if (problem !== undefined)
-          this.run.warn(
-            condition.createWarning('stale-status', {
-              finding: `read a status that nothing was updating: ${problem}`,
-              why: 'An object keeps its last status meanwhile, so a workload can look healthy although it is down.',
-              fix: 'end the fault before the test ends, or check requests from traffic(…) in place of a status.',
-            }),
-          )
-      }
+      this.warnOfStaleStatuses(freshness)
     }
     this.pending.complete()
     this.settledAtMs = cluster.now
@@ -351,6 +351,21 @@ export class RunConditions {
     const eventually = new EventuallyCondition(this.run, { ...definition, wait, actionMs })
     this.conditions.push(eventually.condition)
     return eventually
+  }
+
+  /** Warns of each active `always` that has read a status which the control plane could not update. */
+  private warnOfStaleStatuses(freshness: StatusFreshness): void {
+    for (const condition of this.activeAlways) {
+      const problem = condition.findStaleness(freshness)
+      if (problem === undefined) continue
+      this.run.warn(
+        condition.createWarning('stale-status', {
+          finding: `read a status that nothing was updating: ${problem}`,
+          why: 'An object keeps its last status meanwhile, so a workload can look healthy although it is down.',
+          fix: 'end the fault before the test ends, or check requests from traffic(…) in place of a status.',
+        }),
+      )
+    }
   }
 
   /** Warns if an actor has stopped or a liveness probe has killed a container, although the condition has held. */

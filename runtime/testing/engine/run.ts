@@ -1,6 +1,15 @@
 /**
- * The runner behind scenarios, models, matchers, fault searches, manifest experiments and replays. Start with `runTest`.
- * README.md leads through the rest of the engine, and docs/concepts/verdicts.md states its rules for users.
+ * Runs a test once on one cluster. It is the runner behind scenarios, models, matchers, fault searches, manifest
+ * experiments and replays, each of which passes a `FrontEnd` that says how it differs from the others.
+ *
+ *     const { result } = runTest(cluster, ({ conditions }) => {
+ *       cluster.kubectl('create deployment web --image=nginx')
+ *       conditions.eventually('web is available', (c) => c.deployment('web').available)
+ *     })
+ *     const verdict = judge([result])
+ *
+ * Start with `runTest`. README.md leads through the rest of the engine, and docs/concepts/verdicts.md states its rules
+ * for users.
  */
 
 import type { Cluster } from '#runtime/cluster/cluster'
@@ -61,17 +70,6 @@ export function runTest(
   })
 }
 
-const runsByTracker = new WeakMap<object, TestRun>()
-
-/**
- * Returns the run that is testing a cluster or its original, so that a matcher inside a scenario can pass its warnings
- * to that run. The listener of the cluster's queries is the run's `NameTracker`, which serves as the key.
- */
-export function findEnclosingRun(cluster: Cluster): TestRun | undefined {
-  const { listener } = cluster.queries
-  return listener && runsByTracker.get(listener)
-}
-
 /** One run of a test. Prefer `runTest`, unless the test script is asynchronous or is executed step by step. */
 export class TestRun {
   readonly cluster: Cluster
@@ -125,16 +123,6 @@ export class TestRun {
     return this.lookAheadPhase.startMs !== undefined
   }
 
-  /**
-   * Starts to log what the script reads, so that a failed assertion can show those values. Returns the run's one log.
-   *
-   * @internal
-   */
-  logScriptReads(): ScriptReads {
-    this.scriptReads ??= new ScriptReads(this)
-    return this.scriptReads
-  }
-
   /** Runs a part of the script, unless the run has ended. An exception ends the run. */
   execute(step: () => void): void {
     if (this.hasEnded) return
@@ -146,18 +134,47 @@ export class TestRun {
     }
   }
 
-  /** @internal */
-  warn(warning: WarningInput | Warning): void {
-    this.diagnostics.warn(warning)
-  }
-
   /**
-   * Whether the option `warnings` leaves a warning on. If not, callers skip the work of finding it.
+   * Runs the settle period, in which the effects of the script's last action show. With the option `settles`, it also
+   * requires the whole cluster to become ready.
    *
    * @internal
    */
-  isWarningOn(id: WarningId): boolean {
-    return isWarningOn(this.options.warnings, id)
+  settle(): void {
+    this.conditions.settle()
+    if (this.options.settles) {
+      this.diagnostics.countCheck('settles')
+      awaitSettled(this.cluster, this.options)
+    }
+    this.verify()
+    this.frontEnd.afterSettling?.(this)
+  }
+
+  /**
+   * Advances time to the pending timers if the run needs that, and then warns of each `eventually` that has not lasted.
+   *
+   * @param minMs How far to go even without an `always`, unless the option `lookAhead` is shorter.
+   * @internal
+   */
+  lookAhead(minMs = 0): void {
+    this.lookAheadPhase.complete(minMs, this.frontEnd.beforeLookAhead)
+    this.conditions.reportRegressions()
+  }
+
+  /**
+   * Stops observing the cluster, lets the monitors and conditions report their findings, and returns the result.
+   *
+   * @throws The exception that has ended the run, if it is a mistake in the test and not an outcome.
+   */
+  finish(): FinishedRun {
+    this.frontEnd.beforeFinish?.(this)
+    for (const cleanup of this.cleanups.splice(0)) cleanup()
+    this.names.stop()
+    const error = this.ending?.error
+    if (this.hasEnded && !this.frontEnd.isTestOutcome(error)) throw error
+    for (const monitor of this.monitors) monitor.finish()
+    this.conditions.finish()
+    return { result: this.collectResult(), cluster: this.cluster, error }
   }
 
   /**
@@ -247,46 +264,27 @@ export class TestRun {
   }
 
   /**
-   * Runs the settle period, in which the effects of the script's last action show. With the option `settles`, it also
-   * requires the whole cluster to become ready.
+   * Starts to log what the script reads, so that a failed assertion can show those values. Returns the run's one log.
    *
    * @internal
    */
-  settle(): void {
-    this.conditions.settle()
-    if (this.options.settles) {
-      this.diagnostics.countCheck('settles')
-      awaitSettled(this.cluster, this.options)
-    }
-    this.verify()
-    this.frontEnd.afterSettling?.(this)
+  logScriptReads(): ScriptReads {
+    this.scriptReads ??= new ScriptReads(this)
+    return this.scriptReads
+  }
+
+  /** @internal */
+  warn(warning: WarningInput | Warning): void {
+    this.diagnostics.warn(warning)
   }
 
   /**
-   * Advances time to the pending timers if the run needs that, and then warns of each `eventually` that has not lasted.
+   * Whether the option `warnings` leaves a warning on. If not, callers skip the work of finding it.
    *
-   * @param minMs How far to go even without an `always`, unless the option `lookAhead` is shorter.
    * @internal
    */
-  lookAhead(minMs = 0): void {
-    this.lookAheadPhase.complete(minMs, this.frontEnd.beforeLookAhead)
-    this.conditions.reportRegressions()
-  }
-
-  /**
-   * Stops observing the cluster, lets the monitors and conditions report their findings, and returns the result.
-   *
-   * @throws The exception that has ended the run, if it is a mistake in the test and not an outcome.
-   */
-  finish(): FinishedRun {
-    this.frontEnd.beforeFinish?.(this)
-    for (const cleanup of this.cleanups.splice(0)) cleanup()
-    this.names.stop()
-    const error = this.ending?.error
-    if (this.hasEnded && !this.frontEnd.isTestOutcome(error)) throw error
-    for (const monitor of this.monitors) monitor.finish()
-    this.conditions.finish()
-    return { result: this.collectResult(), cluster: this.cluster, error }
+  isWarningOn(id: WarningId): boolean {
+    return isWarningOn(this.options.warnings, id)
   }
 
   private collectResult(): RunResult {
@@ -324,4 +322,15 @@ export class TestRun {
     if (isTestFailure) details.push(...frontEnd.suggestCauses(cluster))
     this.diagnostics.report(outcome, { ...diagnostic, ...lastReads, details })
   }
+}
+
+const runsByTracker = new WeakMap<object, TestRun>()
+
+/**
+ * Returns the run that is testing a cluster or its original, so that a matcher inside a scenario can pass its warnings
+ * to that run. The listener of the cluster's queries is the run's `NameTracker`, which serves as the key.
+ */
+export function findEnclosingRun(cluster: Cluster): TestRun | undefined {
+  const { listener } = cluster.queries
+  return listener && runsByTracker.get(listener)
 }

@@ -1,4 +1,15 @@
-/** The JSON-serializable results of runs, and `judge`, which combines them into the verdict of a test. */
+/**
+ * The results of a test as JSON data, and `judge`, which combines the `RunResult` of each run into the test's
+ * `Verdict`.
+ *
+ * For example, a scenario runs with 20 seeds. If an `always` is violated with one seed, the test fails. A `sometimes`
+ * is instead a *requirement*, which only one of the runs has to meet: the test fails only if the condition was never
+ * true with any seed. If nothing has failed, but the test has asked for `deployment('wbe')`, which no run has had, the
+ * test is inconclusive.
+ *
+ * The file has the types first, then `judge` and its helpers, then the functions that create the result of one run, and
+ * last those that format a verdict.
+ */
 
 import * as v from 'valibot'
 import { groupBy } from '#actor-model/base/collections'
@@ -207,14 +218,6 @@ export interface Verdict<C extends Coverage = Coverage> extends VerdictFields<C,
 
 export type DiagnosticInput = Pick<Diagnostic, 'kind' | 'property' | 'message'> & Partial<Diagnostic>
 
-export const createDiagnostic = (input: DiagnosticInput): Diagnostic => ({
-  object: null,
-  atMs: 0,
-  seed: 0,
-  details: [],
-  ...input,
-})
-
 /** What every warning says after its `message`, which tells what happened. */
 export interface WarningAdvice {
   /** Why it matters, in full sentences. */
@@ -223,25 +226,8 @@ export interface WarningAdvice {
   readonly fix: string
 }
 
-/** Returns the lines with which every warning ends. */
-export const formatAdvice = ({ why, fix }: WarningAdvice): string[] => [why, `Fix: ${fix}`]
-
 /** `property` defaults to the ID. A test shows one warning for each property and object. */
 export type WarningInput = Pick<Warning, 'id' | 'message'> & WarningAdvice & Partial<Warning>
-
-/** Appends `why` and `fix` to the `details`, which every report prints below the message. */
-export const createWarning = ({ why, fix, details = [], ...input }: WarningInput): Warning => ({
-  ...createDiagnostic({
-    kind: 'coverage',
-    property: input.id,
-    ...input,
-    details: [...details, ...formatAdvice({ why, fix })],
-  }),
-  id: input.id,
-})
-
-/** Returns a warning without its ID, for a case in which the same problem leaves the test without a result. */
-export const toInconclusiveReason = ({ id: _, ...reason }: Warning): Diagnostic => reason
 
 /** What to report about a requirement that no run meets. See `Requirement` for the further fields. */
 export type RequirementProblem = ((DiagnosticInput & { readonly id?: undefined }) | WarningInput) & {
@@ -249,28 +235,248 @@ export type RequirementProblem = ((DiagnosticInput & { readonly id?: undefined }
   readonly hint?: string
 }
 
-/**
- * Records whether one run has met a requirement, such as "the Deployment `web` has existed".
- *
- * @param problem What to report if no run meets the requirement, or undefined if this run has met it. It is a warning if
- * it has an ID, and otherwise has the given `outcome`.
- * @param origin The seed and the time of the run.
- */
-export function createRequirement(
-  id: string,
-  problem: RequirementProblem | undefined,
-  origin: Partial<Pick<Diagnostic, 'seed' | 'atMs'>> = {},
-  outcome: 'failed' | 'inconclusive' = 'inconclusive',
-): Requirement {
-  if (problem === undefined) return { id }
-  const { mayBeUnreached, hint, ...input } = problem
-  const requirement = { id, ...(mayBeUnreached && { mayBeUnreached }), ...(hint && { hint }) }
-  if (isWarningInput(input))
-    return { ...requirement, unmet: { outcome: 'warning', diagnostic: createWarning({ ...origin, ...input }) } }
-  return { ...requirement, unmet: { outcome, diagnostic: createDiagnostic({ ...origin, ...input }) } }
+/** The diagnostics that concern a whole test rather than one of its runs. */
+export type TestDiagnostics = Partial<Pick<Verdict, 'failures' | 'inconclusive' | 'warnings'>>
+
+interface JudgeOptions extends TestDiagnostics {
+  /** Whether further runs are possible. A `sometimes` condition that was never true is then only a warning. */
+  readonly isSample?: boolean
+  /**
+   * Whether the results repeat only a part of a test that has more runs, as a replay does. The other runs may meet a
+   * requirement, so its warning does not fail the test at any level.
+   */
+  readonly isExcerpt?: boolean
 }
 
-const isWarningInput = (input: DiagnosticInput | WarningInput): input is WarningInput => input.id !== undefined
+/**
+ * Combines the runs of one test into its verdict. A failed run fails the test, and otherwise an inconclusive run makes
+ * it inconclusive. A requirement needs to be met by only one run. A test whose runs checked nothing is inconclusive.
+ */
+export function judge(
+  results: readonly RunResult[],
+  { isSample = false, isExcerpt = false, ...test }: JudgeOptions = {},
+): Verdict {
+  const failures = [...results.flatMap((result) => result.failures), ...(test.failures ?? [])]
+  const inconclusive = [...results.flatMap((result) => result.inconclusive), ...(test.inconclusive ?? [])]
+  const warnings = [...results.flatMap((result) => result.warnings), ...(test.warnings ?? [])]
+  const endings = [...failures, ...inconclusive]
+  const endedEarly = endings.length > 0
+  const assumptions = mergeSimulatorAssumptions(results.flatMap((result) => result.assumptions))
+  const requirementWarnings: Warning[] = []
+  let unreachedSometimesCount = 0
+  const requirements = listUnmetRequirements(results)
+  const failsRequirement = !endedEarly && !isSample && requirements.some((each) => each.unmet.outcome === 'failed')
+  const hasFailed = failures.length > 0 || failsRequirement
+  for (const requirement of requirements) {
+    // A run that ended early cannot meet all requirements.
+    if (endedEarly && !mayExplainEarlyEnd(requirement, endings)) continue
+    const { outcome, diagnostic } = requirement.unmet
+    // A test that waits in vain for its controller to create a Deployment has checked something, and found a bug.
+    const isExplained = requirement.mayBeUnreached || failures.some((failure) => takesHint(failure, requirement))
+    if (hasFailed && outcome === 'inconclusive' && isExplained) continue
+    if (outcome === 'warning') requirementWarnings.push(diagnostic)
+    else if (outcome === 'inconclusive') inconclusive.push(diagnostic)
+    else if (!isSample) failures.push(addPolicyGuesses(diagnostic, assumptions))
+    else {
+      requirementWarnings.push(warnOfUnreachedSometimes(diagnostic))
+      unreachedSometimesCount++
+    }
+  }
+  if (!isExcerpt) warnings.push(...requirementWarnings)
+  warnings.push(...warnOfShortLookAhead(results))
+  const coverage = measureCoverage(results, failures.length > 0)
+  // A `sometimes` that is only a warning has checked nothing.
+  const hasCheckedNothing = coverage.conditions + coverage.checks.length === unreachedSometimesCount
+  if (!endedEarly && hasCheckedNothing) inconclusive.push(NOTHING_CHECKED_DIAGNOSTIC)
+  const verdict = {
+    ...decideStatus(failures, inconclusive),
+    failures: addHints(failures, results),
+    inconclusive: keepFirstOfEachProblem(inconclusive),
+    warnings: [],
+    coverage,
+    assumptions,
+    ...summarizeRealCluster(results),
+  }
+  const levels = results[0]?.warningLevels
+  // `addPolicyGuesses` has put the guesses about NetworkPolicies into each failure, so their warnings would repeat it.
+  const relevant = warnings.filter(({ id }) => failures.length === 0 || parseWarningId(id).name !== 'guessed-peer')
+  const judged = addWarnings<Verdict>(verdict, keepFirstOfEachProblem(relevant), levels)
+  if (!isExcerpt) return judged
+  // These warnings bypass `addWarnings`, which could turn them into failures.
+  const shown = requirementWarnings.filter(({ id }) => getWarningLevel(levels, id) !== 'off')
+  return { ...judged, warnings: keepFirstOfEachProblem([...judged.warnings, ...mergeByMissingService(shown, levels)]) }
+}
+
+/**
+ * Returns the verdict with further warnings, each dropped, kept or made a failure, as the user's `levels` say. If the
+ * test has failed anyway, none is made a failure, because it may only be a consequence.
+ *
+ * @param toFailure Adds the fields that the failures of this kind of verdict have.
+ */
+export function addWarnings<V extends Verdict>(
+  verdict: V,
+  added: readonly Warning[],
+  levels: WarningLevels | undefined,
+  toFailure: (failure: Warning) => Diagnostic = (failure) => failure,
+): V {
+  // A failure with an ID is only a warning that an earlier call has turned into a failure.
+  const hasRealFailure = verdict.failures.some(({ id }) => id === undefined)
+  const failures = [...verdict.failures]
+  const warnings = [...verdict.warnings]
+  for (const warning of mergeByMissingService(added, levels)) {
+    const level = getWarningLevel(levels, warning.id)
+    if (level === 'off') continue
+    if (level === 'warn' || hasRealFailure) warnings.push(warning)
+    else {
+      const reason = `The option "warnings" makes ${warning.id} fail the test.`
+      failures.push(toFailure({ ...warning, details: [...warning.details, reason] }))
+    }
+  }
+  return { ...verdict, ...decideStatus(failures, verdict.inconclusive), failures, warnings }
+}
+
+const warnOfUnreachedSometimes = (diagnostic: Diagnostic): Warning =>
+  createWarning({
+    ...diagnostic,
+    id: `unreached-sometimes:${diagnostic.property}`,
+    message: `The \`sometimes\` condition "${diagnostic.property}" was never true in this run.`,
+    why: 'Such a condition must be true in at least one run of a test, and only one run was made. If no run makes it true, the full test fails.',
+    fix: 'run the test with all its seeds and faults, with `orrery test` or scenarioTest().',
+  })
+
+const MAX_NAMED_OBJECTS = 5
+
+/**
+ * Keeps the first of the warnings that one missing Service has caused, and names the other objects in it. Warnings with
+ * different levels stay apart, so that the level of each object still counts.
+ */
+function mergeByMissingService(warnings: readonly Warning[], levels: WarningLevels | undefined): Warning[] {
+  const getKey = (warning: Warning): string | Warning => {
+    const { id, missingService } = warning
+    if (missingService === undefined) return warning
+    return `${parseWarningId(id).name} ${getWarningLevel(levels, id)} ${missingService}`
+  }
+  return groupBy(warnings, getKey).map(([{ missingService: _, ...first }, ...rest]) => {
+    const others = [...new Set(rest.map(({ object }) => object))].filter((object) => object !== first.object)
+    if (others.length === 0) return first
+    const more = others.length > MAX_NAMED_OBJECTS ? ` and ${others.length - MAX_NAMED_OBJECTS} more` : ''
+    const named = `${others.slice(0, MAX_NAMED_OBJECTS).join(', ')}${more}`
+    return { ...first, message: `${first.message} The same Service is missing for ${named}.` }
+  })
+}
+
+/** Merges the runs' summaries of their real cluster into one. Returns no field for a simulation. */
+function summarizeRealCluster(results: readonly RunResult[]): Pick<Verdict, 'realCluster'> {
+  const summaries = results.flatMap(({ realCluster }) => realCluster ?? [])
+  const summary = summaries.find(({ version }) => version !== null) ?? summaries[0]
+  if (summary === undefined) return {}
+  const watchedMs = summaries.reduce((sum, each) => sum + each.watchedMs, 0)
+  return { realCluster: { ...summary, watchedMs, ignored: [...new Set(summaries.flatMap(({ ignored }) => ignored))] } }
+}
+
+/** Sums up what the runs of a test have checked, and how far the shortest look-ahead got. */
+function measureCoverage(results: readonly RunResult[], hasFailed: boolean): Coverage {
+  const shortest = hasFailed ? undefined : findShortestLookAhead(results)
+  const hits = results.flatMap((result) => result.hits ?? [])
+  return {
+    // A test that did not get to its real cluster has a result, but has not run.
+    runs: results.filter(({ realCluster }) => realCluster?.version !== null).length,
+    conditions: results.reduce((most, { conditions }) => Math.max(most, conditions), 0),
+    checks: [...new Set(results.flatMap(({ checks }) => checks))],
+    faults: results.reduce((sum, { faults }) => sum + faults.length, 0),
+    ...(hits.length > 0 && { hits: hits.reduce((sum, count) => sum + count) }),
+    heldUntilMs: shortest?.endMs ?? null,
+    pending: shortest?.pending ?? [],
+  }
+}
+
+/** Returns the look-ahead that proves least: the first to end with a timer left, or else the first to end. */
+function findShortestLookAhead(results: readonly RunResult[]): LookAheadResult | undefined {
+  const all = results.flatMap(({ lookAhead }) => lookAhead ?? []).sort((a, b) => a.endMs - b.endMs)
+  return all.find(({ pending }) => pending.length > 0) ?? all[0]
+}
+
+/** Warns, once for the whole test, if look-aheads ran out of steps so early that they may have missed a failure. */
+function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
+  const exhausted = results.filter(({ lookAhead }) => lookAhead?.isCutShort)
+  const shortest = findShortestLookAhead(exhausted)
+  if (shortest === undefined) return []
+  const { endMs, pending, missed } = shortest
+  const runs = `${exhausted.length} of ${results.length} ${results.length === 1 ? 'run' : 'runs'}`
+  const next = missed ?? pending[0]
+  const seed = exhausted.find(({ lookAhead }) => lookAhead === shortest)?.seed ?? 0
+  return [
+    createWarning({
+      id: 'short-look-ahead',
+      property: 'look-ahead',
+      atMs: endMs,
+      seed,
+      message: `Checking stopped at ${formatSimulatedTime(endMs)} of simulated time in ${runs}, so a later failure would be missed.`,
+      details: next === undefined ? [] : [`Not reached: ${next.description} at ${formatSimulatedTime(next.atMs)}`],
+      why: 'After your test ends, the simulator keeps running to catch late failures. This cluster was so busy that it reached the default limit on simulation work.',
+      fix: "set how long to keep running, such as lookAhead: '1h' (--look-ahead 1h). The work limit then does not apply.",
+    }),
+  ]
+}
+
+type UnmetRequirement = Requirement & Required<Pick<Requirement, 'unmet'>>
+
+/** Lists the requirements that no run has met, each with the problem of the first run that had it. */
+function listUnmetRequirements(results: readonly RunResult[]): UnmetRequirement[] {
+  const byId = new Map<string, Requirement>()
+  for (const each of results.flatMap(({ requirements }) => requirements))
+    if (each.unmet === undefined || !byId.has(each.id)) byId.set(each.id, each)
+  return [...byId.values()].filter((each): each is UnmetRequirement => each.unmet !== undefined)
+}
+
+/**
+ * Whether an unmet requirement may explain the failures or inconclusive reasons in `endings`, as `deployment('wbe')`
+ * explains a timeout. That is so for a name that looks misspelled, or whose object one of them concerns.
+ */
+function mayExplainEarlyEnd({ unmet, mayBeUnreached }: UnmetRequirement, endings: readonly Diagnostic[]): boolean {
+  const { kind, object } = unmet.diagnostic
+  if (kind !== 'name') return false
+  if (!mayBeUnreached) return true
+  return endings.some((each) => concerns(each, object))
+}
+
+const concerns = (diagnostic: Diagnostic, object: string | null): boolean =>
+  object !== null && (diagnostic.object === object || diagnostic.reads?.objects.includes(object) === true)
+
+/** Whether the hint about a missing object belongs to a failure, and so needs no diagnostic of its own. */
+function takesHint(failure: Diagnostic, { hint, mayBeUnreached, unmet }: UnmetRequirement): boolean {
+  if (hint === undefined) return false
+  // What an assertion has read is unknown.
+  return concerns(failure, unmet.diagnostic.object) || (mayBeUnreached === true && failure.reads === undefined)
+}
+
+/** Returns the failures with the hints about the objects that no run has had, as `judge` leaves those to them. */
+export function addHints<D extends Diagnostic>(failures: readonly D[], results: readonly RunResult[]): D[] {
+  if (failures.length === 0) return []
+  const requirements = listUnmetRequirements(results)
+  return failures.map((failure) => {
+    const hints = requirements.filter((each) => takesHint(failure, each)).flatMap(({ hint }) => hint ?? [])
+    const added = hints.filter((hint) => !failure.details.includes(hint))
+    return added.length === 0 ? failure : { ...failure, details: [...failure.details, ...added] }
+  })
+}
+
+/** Returns a key that identifies the same problem across runs, to drop duplicates or to recognize a failure again. */
+export function getDiagnosticKey({ kind, property, object }: Diagnostic): string {
+  // The pod that a command has selected gets another name when the run is shrunk, or has another seed.
+  const isAwaitedPod = kind === 'command' && object?.startsWith('Pod/')
+  return JSON.stringify([kind, property, isAwaitedPod ? null : object])
+}
+
+function keepFirstOfEachProblem<D extends Diagnostic>(diagnostics: readonly D[]): D[] {
+  const byKey = new Map<string, D>()
+  for (const each of diagnostics) {
+    // Warnings about one property can have different IDs, and so different levels.
+    const key = `${each.id} ${getDiagnosticKey(each)}`
+    if (!byKey.has(key)) byKey.set(key, each)
+  }
+  return [...byKey.values()]
+}
 
 /**
  * Fills the missing fields of a run's result with empty values, and acts on the simulator's assumptions, which record
@@ -378,149 +584,36 @@ export function makeInconclusive(result: RunResult, reasons: readonly Diagnostic
   return { ...result, failures, inconclusive }
 }
 
-/** Returns a key that identifies the same problem across runs, to drop duplicates or to recognize a failure again. */
-export function getDiagnosticKey({ kind, property, object }: Diagnostic): string {
-  // The pod that a command has selected gets another name when the run is shrunk, or has another seed.
-  const isAwaitedPod = kind === 'command' && object?.startsWith('Pod/')
-  return JSON.stringify([kind, property, isAwaitedPod ? null : object])
-}
-
-/** The diagnostics that concern a whole test rather than one of its runs. */
-export type TestDiagnostics = Partial<Pick<Verdict, 'failures' | 'inconclusive' | 'warnings'>>
-
-interface JudgeOptions extends TestDiagnostics {
-  /** Whether further runs are possible. A `sometimes` condition that was never true is then only a warning. */
-  readonly isSample?: boolean
-  /**
-   * Whether the results repeat only a part of a test that has more runs, as a replay does. The other runs may meet a
-   * requirement, so its warning does not fail the test at any level.
-   */
-  readonly isExcerpt?: boolean
-}
-
 /**
- * Combines the runs of one test into its verdict. A failed run fails the test, and otherwise an inconclusive run makes
- * it inconclusive. A requirement needs to be met by only one run. A test whose runs checked nothing is inconclusive.
- */
-export function judge(
-  results: readonly RunResult[],
-  { isSample = false, isExcerpt = false, ...test }: JudgeOptions = {},
-): Verdict {
-  const failures = [...results.flatMap((result) => result.failures), ...(test.failures ?? [])]
-  const inconclusive = [...results.flatMap((result) => result.inconclusive), ...(test.inconclusive ?? [])]
-  const warnings = [...results.flatMap((result) => result.warnings), ...(test.warnings ?? [])]
-  const endings = [...failures, ...inconclusive]
-  const endedEarly = endings.length > 0
-  const assumptions = mergeSimulatorAssumptions(results.flatMap((result) => result.assumptions))
-  const unmet: Warning[] = []
-  let unreachedSometimesCount = 0
-  const requirements = listUnmetRequirements(results)
-  const failsRequirement = !endedEarly && !isSample && requirements.some((each) => each.unmet.outcome === 'failed')
-  const hasFailed = failures.length > 0 || failsRequirement
-  for (const requirement of requirements) {
-    // A run that ended early cannot meet all requirements.
-    if (endedEarly && !mayExplainEarlyEnd(requirement, endings)) continue
-    const { outcome, diagnostic } = requirement.unmet
-    // A test that waits in vain for its controller to create a Deployment has checked something, and found a bug.
-    const isExplained = requirement.mayBeUnreached || failures.some((failure) => takesHint(failure, requirement))
-    if (hasFailed && outcome === 'inconclusive' && isExplained) continue
-    if (outcome === 'warning') unmet.push(diagnostic)
-    else if (outcome === 'inconclusive') inconclusive.push(diagnostic)
-    else if (!isSample) failures.push(addPolicyGuesses(diagnostic, assumptions))
-    else {
-      unmet.push(warnOfUnreachedSometimes(diagnostic))
-      unreachedSometimesCount++
-    }
-  }
-  if (!isExcerpt) warnings.push(...unmet)
-  warnings.push(...warnOfShortLookAhead(results))
-  const coverage = measureCoverage(results, failures.length > 0)
-  // A `sometimes` that is only a warning has checked nothing.
-  const hasCheckedNothing = coverage.conditions + coverage.checks.length === unreachedSometimesCount
-  if (!endedEarly && hasCheckedNothing) inconclusive.push(NOTHING_CHECKED_DIAGNOSTIC)
-  const verdict = {
-    ...decideStatus(failures, inconclusive),
-    failures: addHints(failures, results),
-    inconclusive: keepFirstOfEachProblem(inconclusive),
-    warnings: [],
-    coverage,
-    assumptions,
-    ...summarizeRealCluster(results),
-  }
-  const levels = results[0]?.warningLevels
-  // `addPolicyGuesses` has put the guesses about NetworkPolicies into each failure, so their warnings would repeat it.
-  const relevant = warnings.filter(({ id }) => failures.length === 0 || parseWarningId(id).name !== 'guessed-peer')
-  const judged = addWarnings<Verdict>(verdict, keepFirstOfEachProblem(relevant), levels)
-  if (!isExcerpt) return judged
-  const shown = unmet.filter(({ id }) => getWarningLevel(levels, id) !== 'off')
-  return { ...judged, warnings: keepFirstOfEachProblem([...judged.warnings, ...mergeByMissingService(shown, levels)]) }
-}
-
-/**
- * Returns the verdict with further warnings, each dropped, kept or made a failure, as the user's `levels` say. If the
- * test has failed anyway, none is made a failure, because it may only be a consequence.
+ * Records whether one run has met a requirement, such as "the Deployment `web` has existed".
  *
- * @param toFailure Adds the fields that the failures of this kind of verdict have.
+ * @param problem What to report if no run meets the requirement, or undefined if this run has met it. It is a warning if
+ * it has an ID, and otherwise has the given `outcome`.
+ * @param origin The seed and the time of the run.
  */
-export function addWarnings<V extends Verdict>(
-  verdict: V,
-  added: readonly Warning[],
-  levels: WarningLevels | undefined,
-  toFailure: (failure: Warning) => Diagnostic = (failure) => failure,
-): V {
-  const hasRealFailure = verdict.failures.some(({ id }) => id === undefined)
-  const failures = [...verdict.failures]
-  const warnings = [...verdict.warnings]
-  for (const warning of mergeByMissingService(added, levels)) {
-    const level = getWarningLevel(levels, warning.id)
-    if (level === 'off') continue
-    if (level === 'warn' || hasRealFailure) warnings.push(warning)
-    else {
-      const reason = `The option "warnings" makes ${warning.id} fail the test.`
-      failures.push(toFailure({ ...warning, details: [...warning.details, reason] }))
-    }
-  }
-  return { ...verdict, ...decideStatus(failures, verdict.inconclusive), failures, warnings }
+export function createRequirement(
+  id: string,
+  problem: RequirementProblem | undefined,
+  origin: Partial<Pick<Diagnostic, 'seed' | 'atMs'>> = {},
+  outcome: 'failed' | 'inconclusive' = 'inconclusive',
+): Requirement {
+  if (problem === undefined) return { id }
+  const { mayBeUnreached, hint, ...input } = problem
+  const requirement = { id, ...(mayBeUnreached && { mayBeUnreached }), ...(hint && { hint }) }
+  if (isWarningInput(input))
+    return { ...requirement, unmet: { outcome: 'warning', diagnostic: createWarning({ ...origin, ...input }) } }
+  return { ...requirement, unmet: { outcome, diagnostic: createDiagnostic({ ...origin, ...input }) } }
 }
 
-const warnOfUnreachedSometimes = (diagnostic: Diagnostic): Warning =>
-  createWarning({
-    ...diagnostic,
-    id: `unreached-sometimes:${diagnostic.property}`,
-    message: `The \`sometimes\` condition "${diagnostic.property}" was never true in this run.`,
-    why: 'Such a condition must be true in at least one run of a test, and only one run was made. If no run makes it true, the full test fails.',
-    fix: 'run the test with all its seeds and faults, with `orrery test` or scenarioTest().',
-  })
+const isWarningInput = (input: DiagnosticInput | WarningInput): input is WarningInput => input.id !== undefined
 
-const MAX_NAMED_OBJECTS = 5
-
-/**
- * Keeps the first of the warnings that one missing Service has caused, and names the other objects in it. Warnings with
- * different levels stay apart, so that the level of each object still counts.
- */
-function mergeByMissingService(warnings: readonly Warning[], levels: WarningLevels | undefined): Warning[] {
-  const getKey = (warning: Warning): string | Warning => {
-    const { id, missingService } = warning
-    if (missingService === undefined) return warning
-    return `${parseWarningId(id).name} ${getWarningLevel(levels, id)} ${missingService}`
-  }
-  return groupBy(warnings, getKey).map(([{ missingService: _, ...first }, ...rest]) => {
-    const others = [...new Set(rest.map(({ object }) => object))].filter((object) => object !== first.object)
-    if (others.length === 0) return first
-    const more = others.length > MAX_NAMED_OBJECTS ? ` and ${others.length - MAX_NAMED_OBJECTS} more` : ''
-    const named = `${others.slice(0, MAX_NAMED_OBJECTS).join(', ')}${more}`
-    return { ...first, message: `${first.message} The same Service is missing for ${named}.` }
-  })
-}
-
-/** Merges the runs' summaries of their real cluster into one. Returns no field for a simulation. */
-function summarizeRealCluster(results: readonly RunResult[]): Pick<Verdict, 'realCluster'> {
-  const summaries = results.flatMap(({ realCluster }) => realCluster ?? [])
-  const summary = summaries.find(({ version }) => version !== null) ?? summaries[0]
-  if (summary === undefined) return {}
-  const watchedMs = summaries.reduce((sum, each) => sum + each.watchedMs, 0)
-  return { realCluster: { ...summary, watchedMs, ignored: [...new Set(summaries.flatMap(({ ignored }) => ignored))] } }
-}
+export const createDiagnostic = (input: DiagnosticInput): Diagnostic => ({
+  object: null,
+  atMs: 0,
+  seed: 0,
+  details: [],
+  ...input,
+})
 
 const NOTHING_CHECKED_DIAGNOSTIC = createDiagnostic({
   kind: 'coverage',
@@ -530,27 +623,22 @@ const NOTHING_CHECKED_DIAGNOSTIC = createDiagnostic({
     "The simulator sees vitest's expect and the scenario's own assert, but not node:assert.",
 })
 
-/** Sums up what the runs of a test have checked, and how far the shortest look-ahead got. */
-function measureCoverage(results: readonly RunResult[], hasFailed: boolean): Coverage {
-  const shortest = hasFailed ? undefined : findShortestLookAhead(results)
-  const hits = results.flatMap((result) => result.hits ?? [])
-  return {
-    // A test that did not get to its real cluster has a result, but has not run.
-    runs: results.filter(({ realCluster }) => realCluster?.version !== null).length,
-    conditions: results.reduce((most, { conditions }) => Math.max(most, conditions), 0),
-    checks: [...new Set(results.flatMap(({ checks }) => checks))],
-    faults: results.reduce((sum, { faults }) => sum + faults.length, 0),
-    ...(hits.length > 0 && { hits: hits.reduce((sum, count) => sum + count) }),
-    heldUntilMs: shortest?.endMs ?? null,
-    pending: shortest?.pending ?? [],
-  }
-}
+/** Returns the lines with which every warning ends. */
+export const formatAdvice = ({ why, fix }: WarningAdvice): string[] => [why, `Fix: ${fix}`]
 
-/** Returns the look-ahead that proves least: the first to end with a timer left, or else the first to end. */
-function findShortestLookAhead(results: readonly RunResult[]): LookAheadResult | undefined {
-  const all = results.flatMap(({ lookAhead }) => lookAhead ?? []).sort((a, b) => a.endMs - b.endMs)
-  return all.find(({ pending }) => pending.length > 0) ?? all[0]
-}
+/** Appends `why` and `fix` to the `details`, which every report prints below the message. */
+export const createWarning = ({ why, fix, details = [], ...input }: WarningInput): Warning => ({
+  ...createDiagnostic({
+    kind: 'coverage',
+    property: input.id,
+    ...input,
+    details: [...details, ...formatAdvice({ why, fix })],
+  }),
+  id: input.id,
+})
+
+/** Returns a warning without its ID, for a case in which the same problem leaves the test without a result. */
+export const toInconclusiveReason = ({ id: _, ...reason }: Warning): Diagnostic => reason
 
 /** Says how far a test has looked ahead, if at all, as in `checked until 1d0h1m7s; next: Trial/a is requeued at 2d`. */
 export function formatLookAhead({ heldUntilMs, pending }: Pick<Coverage, 'heldUntilMs' | 'pending'>): string[] {
@@ -559,81 +647,6 @@ export function formatLookAhead({ heldUntilMs, pending }: Pick<Coverage, 'heldUn
   const rest =
     next === undefined ? 'nothing more is scheduled' : `next: ${next.description} at ${formatSimulatedTime(next.atMs)}`
   return [`checked until ${formatSimulatedTime(heldUntilMs)}; ${rest}`]
-}
-
-/** Warns, once for the whole test, if look-aheads ran out of steps so early that they may have missed a failure. */
-function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
-  const exhausted = results.filter(({ lookAhead }) => lookAhead?.isCutShort)
-  const shortest = findShortestLookAhead(exhausted)
-  if (shortest === undefined) return []
-  const { endMs, pending, missed } = shortest
-  const runs = `${exhausted.length} of ${results.length} ${results.length === 1 ? 'run' : 'runs'}`
-  const next = missed ?? pending[0]
-  const seed = exhausted.find(({ lookAhead }) => lookAhead === shortest)?.seed ?? 0
-  return [
-    createWarning({
-      id: 'short-look-ahead',
-      property: 'look-ahead',
-      atMs: endMs,
-      seed,
-      message: `Checking stopped at ${formatSimulatedTime(endMs)} of simulated time in ${runs}, so a later failure would be missed.`,
-      details: next === undefined ? [] : [`Not reached: ${next.description} at ${formatSimulatedTime(next.atMs)}`],
-      why: 'After your test ends, the simulator keeps running to catch late failures. This cluster was so busy that it reached the default limit on simulation work.',
-      fix: "set how long to keep running, such as lookAhead: '1h' (--look-ahead 1h). The work limit then does not apply.",
-    }),
-  ]
-}
-
-type UnmetRequirement = Requirement & Required<Pick<Requirement, 'unmet'>>
-
-/** Lists the requirements that no run has met, each with the problem of the first run that had it. */
-function listUnmetRequirements(results: readonly RunResult[]): UnmetRequirement[] {
-  const byId = new Map<string, Requirement>()
-  for (const each of results.flatMap(({ requirements }) => requirements))
-    if (each.unmet === undefined || !byId.has(each.id)) byId.set(each.id, each)
-  return [...byId.values()].filter((each): each is UnmetRequirement => each.unmet !== undefined)
-}
-
-/**
- * Whether an unmet requirement may explain the failures or inconclusive reasons in `endings`, as `deployment('wbe')`
- * explains a timeout. That is so for a name that looks misspelled, or whose object one of them concerns.
- */
-function mayExplainEarlyEnd({ unmet, mayBeUnreached }: UnmetRequirement, endings: readonly Diagnostic[]): boolean {
-  const { kind, object } = unmet.diagnostic
-  if (kind !== 'name') return false
-  if (!mayBeUnreached) return true
-  return endings.some((each) => concerns(each, object))
-}
-
-const concerns = (diagnostic: Diagnostic, object: string | null): boolean =>
-  object !== null && (diagnostic.object === object || diagnostic.reads?.objects.includes(object) === true)
-
-/** Whether the hint about a missing object belongs to a failure, and so needs no diagnostic of its own. */
-function takesHint(failure: Diagnostic, { hint, mayBeUnreached, unmet }: UnmetRequirement): boolean {
-  if (hint === undefined) return false
-  // What an assertion has read is unknown.
-  return concerns(failure, unmet.diagnostic.object) || (mayBeUnreached === true && failure.reads === undefined)
-}
-
-/** Returns the failures with the hints about the objects that no run has had, as `judge` leaves those to them. */
-export function addHints<D extends Diagnostic>(failures: readonly D[], results: readonly RunResult[]): D[] {
-  if (failures.length === 0) return []
-  const requirements = listUnmetRequirements(results)
-  return failures.map((failure) => {
-    const hints = requirements.filter((each) => takesHint(failure, each)).flatMap(({ hint }) => hint ?? [])
-    const added = hints.filter((hint) => !failure.details.includes(hint))
-    return added.length === 0 ? failure : { ...failure, details: [...failure.details, ...added] }
-  })
-}
-
-function keepFirstOfEachProblem<D extends Diagnostic>(diagnostics: readonly D[]): D[] {
-  const byKey = new Map<string, D>()
-  for (const each of diagnostics) {
-    // Warnings about one property can have different IDs, and so different levels.
-    const key = `${each.id} ${getDiagnosticKey(each)}`
-    if (!byKey.has(key)) byKey.set(key, each)
-  }
-  return [...byKey.values()]
 }
 
 /** Returns the message of a diagnostic. That of a warning ends with the ID by which the option `warnings` selects it. */

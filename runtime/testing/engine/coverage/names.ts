@@ -1,6 +1,11 @@
 /**
  * Detects misspelled names in a test. A condition about an object that never existed often passes by accident:
- * `deployment('wbe').replicas < 3` is always true.
+ * `deployment('wbe').replicas < 3` is always true. Such a test is inconclusive, with "Deployment/default/wbe never
+ * existed, so nothing was checked. Did you mean Deployment/default/web?"
+ *
+ * During a run, `NameTracker` hears of each query through its `on…` methods. At the end, `checkQueries` compares the
+ * names with all objects that have ever existed, and `checkDeclarations` checks that the test's faults, webhooks, stubs
+ * and image profiles were used. `mergeNames` combines the results of all paths of a model.
  *
  * A problem has `mayBeUnreached` if its name shows no sign of a typo, so that a longer run might have used it. Such a
  * problem is not reported beside a failure. A fork is a copy of the cluster that the test has made.
@@ -85,8 +90,9 @@ export class NameTracker implements QueryListener<Cluster> {
   reads: Reads | undefined
   /** The queried objects that were never found, by ID. The value becomes `undefined` once a query finds the object. */
   private readonly objects = new Map<string, NamedObject | undefined>()
+  /** The last query for each name, as the cache of `formatIdCached`. */
   private readonly lastQueries = new Map<string, NamedObject & { readonly id: string }>()
-  /** The same for label selectors. The value becomes `undefined` once a query finds an object. */
+  /** The label selectors that never matched, by ID. The value becomes `undefined` once a query finds an object. */
   private readonly selectors = new Map<string, { resource: ResourceInfo; selection: Selection } | undefined>()
   /** For each scripted fault or repair, why its target was not found, or `undefined` if it was found. */
   private readonly faultTargetProblems = new Map<string, string | undefined>()
@@ -174,19 +180,27 @@ export class NameTracker implements QueryListener<Cluster> {
     else if (!this.selectors.has(id)) this.selectors.set(id, { resource, selection })
   }
 
-  /** A condition repeats its queries after each write. They get the same string, which V8 need not hash again. */
-  private formatIdCached(resource: ResourceInfo, namespace: string | undefined, name: string): string {
-    const last = this.lastQueries.get(name)
-    if (last?.resource === resource && last.namespace === namespace) return last.id
-    const id = formatId({ resource, namespace, name })
-    this.lastQueries.set(name, { resource, namespace, name, id })
-    return id
-  }
-
   /** Notes a fault of the script for `checkFaults`. `problem` says why its target, such as a node, was not found. */
   onFaultNames(fault: Fault, problem: string | undefined): void {
     if (this.outer !== undefined) return this.outer.onFaultNames(fault, problem)
     this.recordFaultTarget(describeFault(fault), problem)
+  }
+
+  /** Checks that each object and label that the test has asked for has existed at some time of the run. */
+  checkQueries(): CoverageCheck[] {
+    return [
+      ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
+      ...[...this.selectors].map(([id, unmatched]) => {
+        if (unmatched === undefined) return createNameCheck(id)
+        const { resource, selection } = unmatched
+        return checkSelectorMatched(resource, selection, this.listVersions(resource))
+      }),
+    ]
+  }
+
+  /** Checks that each fault, webhook function, stub and container profile of the test has been used. */
+  checkDeclarations(): CoverageCheck[] {
+    return [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]
   }
 
   /** Returns the names as plain data, so that a model can combine those of its paths without keeping their clusters. */
@@ -213,29 +227,34 @@ export class NameTracker implements QueryListener<Cluster> {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
   }
 
-  /** Checks that each object and label that the test has asked for has existed at some time of the run. */
-  checkQueries(): CoverageCheck[] {
-    return [
-      ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
-      ...[...this.selectors].map(([id, unmatched]) => {
-        if (unmatched === undefined) return createNameCheck(id)
-        const { resource, selection } = unmatched
-        return checkSelectorMatched(resource, selection, this.listVersions(resource))
-      }),
-    ]
-  }
-
-  /** Checks that each fault, webhook function, stub and container profile of the test has been used. */
-  checkDeclarations(): CoverageCheck[] {
-    return [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]
-  }
-
   /**
    * Lists the namespaces that have ever had an object of a resource. If a condition has only seen an empty list, its
    * warning names them, because the condition may list the wrong namespace.
    */
   listNamespacesWith(resource: ResourceInfo): string[] {
     return [...new Set(this.listVersions(resource).flatMap(({ metadata }) => metadata.namespace ?? []))]
+  }
+
+  /** Lists each version of each object of a resource that any of the clusters has had, even if it is deleted now. */
+  listVersions(resource: ResourceInfo): ApiObject[] {
+    const prefix = toEtcdKey(resource, '')
+    return listStoredVersions(this.stores, prefix)
+  }
+
+  /** Returns all objects that the clusters have had, to tell whether a reference in a manifest has ever resolved. */
+  readHistory(): ObjectHistory {
+    // The tested cluster comes last, so that its version of an object takes precedence over that of a fork.
+    const current = this.clusters.toReversed().flatMap(({ reader }) => reader.store ?? [])
+    return createObjectHistory([...this.earlierStores, ...current], this.cluster.reader.profile)
+  }
+
+  /** A condition repeats its queries after each write. They get the same string, which V8 need not hash again. */
+  private formatIdCached(resource: ResourceInfo, namespace: string | undefined, name: string): string {
+    const last = this.lastQueries.get(name)
+    if (last?.resource === resource && last.namespace === namespace) return last.id
+    const id = formatId({ resource, namespace, name })
+    this.lastQueries.set(name, { resource, namespace, name, id })
+    return id
   }
 
   /** Whether the object has existed and was deleted, which sets a vacuously true condition apart from a typo. */
@@ -270,6 +289,7 @@ export class NameTracker implements QueryListener<Cluster> {
     // A fault that fired has found its target, even if the target did not exist when the fault was scheduled.
     for (const { fault, injected } of scripted)
       if (injected > 0) this.recordFaultTarget(describeFault(fault), undefined)
+    // A fault whose start is still to come shows no mistake, because a longer run would have reached it.
     const isAhead = ({ status, startsAtMs }: FaultState): boolean => status === 'pending' && startsAtMs !== undefined
     const ahead = new Set(scripted.filter(isAhead).map(({ fault }) => describeFault(fault)))
     const names = [...this.faultTargetProblems].map(([description, problem]) => {
@@ -285,7 +305,8 @@ export class NameTracker implements QueryListener<Cluster> {
           startedAtMs === undefined || isInstant
             ? 'Check the target and the start of the fault.'
             : 'No request matched the fault while it was active. Check its target, or add requests or traffic for it to affect.'
-        const problem = `the fault "${description}" never fired, so it was not tested${reason === undefined ? `. ${hint}` : `: ${reason}`}`
+        const explanation = reason === undefined ? `. ${hint}` : `: ${reason}`
+        const problem = `the fault "${description}" never fired, so it was not tested${explanation}`
         // An unfired fault that needs no request or pod is only a warning: its target may have been down already.
         const awaitsRequests = (getAnyTrigger(fault) ?? interceptor ?? findRejection) !== undefined
         const check = createNameCheck(`fault ${description}`, injected > 0 ? undefined : problem, {
@@ -353,6 +374,7 @@ export class NameTracker implements QueryListener<Cluster> {
     const { images: profiles } = this.cluster.options
     if (profiles.length === 0) return []
     const listUses = (resource: string) => this.listVersions(this.resolveResource(resource)).flatMap(listImageUses)
+    // Pod templates, and then the hooks in the Secrets of Helm releases, are searched only while a profile is unmatched.
     const containers = listUses('pods')
     const isEveryProfileUsed = profiles.every((profile) => findImageUse(profile, containers))
     const uses = isEveryProfileUsed ? containers : [...containers, ...TEMPLATE_RESOURCES.flatMap(listUses)]
@@ -365,6 +387,7 @@ export class NameTracker implements QueryListener<Cluster> {
       const mismatch = match
         ? undefined
         : `${pattern} matched no container. ${suggestImage(profile, profiles, uses)}`.trim()
+      // A match in a template has had no pod yet. Without a match, only a similar image is a sign of a typo.
       const mayBeUnreached = match ? match.object.kind !== 'Pod' : !hasSimilarImage(profile, profiles, uses)
       if (profile.program === undefined) {
         const isUsed = match !== undefined || findImageUse(profile, hookUses) !== undefined
@@ -383,26 +406,11 @@ export class NameTracker implements QueryListener<Cluster> {
       const reason = match
         ? explainUnstartedProgram(match)
         : `${mismatch} Correct the image, or give the program only to the tests that deploy it.`
+      const wasTested = match?.object.kind === 'Pod' && hasStarted
+      const problem = wasTested ? undefined : `the program ${name} never started, so it was not tested: ${reason}`
       // The ID has no hash, so a program that replaces another for the same image meets the requirements of both.
-      const problem =
-        match?.object.kind === 'Pod' && hasStarted
-          ? undefined
-          : `the program ${name} never started, so it was not tested: ${reason}`
       return createNameCheck(`program for ${pattern}`, problem, { mayBeUnreached })
     })
-  }
-
-  /** Lists each version of each object of a resource that any of the clusters has had, even if it is deleted now. */
-  listVersions(resource: ResourceInfo): ApiObject[] {
-    const prefix = toEtcdKey(resource, '')
-    return listStoredVersions(this.stores, prefix)
-  }
-
-  /** Returns all objects that the clusters have had, to tell whether a reference in a manifest has ever resolved. */
-  readHistory(): ObjectHistory {
-    // The tested cluster comes last, so that its version of an object takes precedence over that of a fork.
-    const current = this.clusters.toReversed().flatMap(({ reader }) => reader.store ?? [])
-    return createObjectHistory([...this.earlierStores, ...current], this.cluster.reader.profile)
   }
 
   private get stores(): MvccStore[] {

@@ -1,9 +1,12 @@
 /**
- * Records what a condition reads, to detect results that do not rest on the present state of the cluster under test.
+ * Records what one condition reads, to detect results that do not rest on the present state of the cluster under test.
  *
- * A view is a summary of an object, such as `cluster.deployment('web')`. The view of a missing object has `isKnown:
- * false` and counts of 0, so `replicas < 3` is "vacuously" true after a deletion. A condition's blind spots are the
- * actors and states that it asks for but cannot see.
+ * For example, `always('web is small', (c) => c.deployment('web').replicas < 3)` stays true after web has been deleted.
+ * `deployment` returns a *view*, which is a summary of an object, and the view of a missing object has `isKnown: false`
+ * and counts of 0. The condition is then "vacuously" true, and the test is inconclusive.
+ *
+ * `track` wraps each evaluation, during which the queries call the `on…` methods. Afterwards, each `find…` method looks
+ * for one kind of problem. A condition's blind spots are the actors and states that it asks for but cannot see.
  */
 
 import { formatObjectId } from '#api/assumptions/assumption'
@@ -33,15 +36,6 @@ export interface NamedObject {
 export const formatId = ({ resource, namespace, name }: NamedObject): string =>
   formatObjectId(resource.kind, namespace === undefined ? { name } : { name, namespace })
 
-const CONTROLLER_MANAGER_API_GROUPS = ['apps', 'batch', 'autoscaling', 'policy', 'discovery.k8s.io']
-const CONTROLLER_MANAGER_CORE_KINDS = /^(ReplicationController|Endpoints|ResourceQuota|PersistentVolume(Claim)?)$/
-
-const isUpdatedByControllerManager = ({ group, kind }: ResourceInfo): boolean =>
-  group === '' ? CONTROLLER_MANAGER_CORE_KINDS.test(kind) : CONTROLLER_MANAGER_API_GROUPS.includes(group)
-
-/** Whether a field is a number or a list, which the view of a missing object gives as 0 or as empty. */
-const isCount = ({ value }: FieldRead): boolean => typeof value === 'number' || Array.isArray(value)
-
 /** The objects and fields that one condition has read. */
 export class Reads extends ReadLog {
   readonly kind: 'always' | 'eventually' | 'sometimes' | 'wait'
@@ -70,9 +64,11 @@ export class Reads extends ReadLog {
   private readsOtherCluster = false
   /** When the newest of the cumulative values that were read began. Any other such read counts as Infinity. */
   private cumulativeSinceMs: number | undefined
+  /** Whether any list that the condition has read has had an item. */
   private hasReadItems = false
   /** The namespaced lists that were empty when they were read. */
   private readonly emptyLists = new Map<string, { readonly resource: ResourceInfo; readonly namespace: string }>()
+  /** The distinct results of all evaluations so far, for `findConstantResult`. */
   private readonly results = new Set<boolean | undefined>()
 
   constructor(cluster: Cluster, kind: Reads['kind'], name: string) {
@@ -305,6 +301,7 @@ export class Reads extends ReadLog {
       Array.isArray(value) && (value.length > 0 || this.kind !== 'always')
     const defaulted = counted.filter((read) => !isEvidence(read))
     const getObject = ({ target }: FieldRead): NamedObject => this.toStoredObject(target)
+    // Reading the `object` of a view, which is undefined for a missing object, tests for existence as `exists` does.
     const tested = fields.filter(({ field }) => field === 'object').map((read) => formatId(getObject(read)))
     return defaulted.map(getObject).filter((each) => ![...tested, ...this.testedForExistence].includes(formatId(each)))
   }
@@ -316,3 +313,13 @@ export class Reads extends ReadLog {
     return { resource: this.cluster.reader.resolve(resource), namespace, name }
   }
 }
+
+const CONTROLLER_MANAGER_API_GROUPS = ['apps', 'batch', 'autoscaling', 'policy', 'discovery.k8s.io']
+
+const CONTROLLER_MANAGER_CORE_KINDS = /^(ReplicationController|Endpoints|ResourceQuota|PersistentVolume(Claim)?)$/
+
+const isUpdatedByControllerManager = ({ group, kind }: ResourceInfo): boolean =>
+  group === '' ? CONTROLLER_MANAGER_CORE_KINDS.test(kind) : CONTROLLER_MANAGER_API_GROUPS.includes(group)
+
+/** Whether a field is a number or a list, which the view of a missing object gives as 0 or as empty. */
+const isCount = ({ value }: FieldRead): boolean => typeof value === 'number' || Array.isArray(value)

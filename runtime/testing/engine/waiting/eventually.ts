@@ -2,6 +2,11 @@
  * Decides whether one `eventually` condition passes: it must become true before its timeout, and then stay true for its
  * stability window.
  *
+ * For example, with `{ within: '2m', stableFor: '1m' }`, a condition that is true from 10s on passes at 70s. If it is
+ * false from 30s to 40s, the window starts again, and it passes at 100s. If it is never true, it fails at 120s.
+ *
+ * Start with `update`, which moves the wait on, and `hasHeld`, which ends it. conjunction.ts calls both.
+ *
  * - The cluster's observers call `update` after each change. `clock.scheduleObservation` asks for such a call at a
  *   given time, because the clock would otherwise skip that time if the cluster is idle.
  * - A condition "takes time" if it advances the simulated clock, as one that sends a request does. It is polled.
@@ -108,48 +113,6 @@ export class EventuallyCondition {
     this.condition = new Condition(run.cluster, 'eventually', name, (cluster) => this.attempt(cluster))
   }
 
-  /** Restarts the timeout and the stability window at the next `update`. */
-  restart(): void {
-    this.unscheduleTimeout()
-    this.startMs = undefined
-    this.nextPollMs = -Infinity
-    this.window = undefined
-    this.restartedWorkload = undefined
-    this.extendedWindow = []
-    this.condition.skipHistory()
-  }
-
-  /** Call this when the wait is over. Otherwise a later wait could not skip the idle time around the timeout. */
-  unscheduleTimeout(): void {
-    this.cancelDeadline?.()
-    this.cancelDeadline = undefined
-  }
-
-  /** When the present stability window began. Undefined while the condition is false. */
-  get trueSinceMs(): number | undefined {
-    return this.window?.sinceMs
-  }
-
-  /** The etcd revision at which the present stability window began. Undefined while the condition is false. */
-  get trueSinceRevision(): number | undefined {
-    return this.window?.sinceRevision
-  }
-
-  /** Whether the simulator chooses the length of the stability window, because the test gives no `stableFor`. */
-  get hasDefaultWindow(): boolean {
-    return this.definition.wait.stableForMs === undefined
-  }
-
-  /** Whether an actor that the condition has read has taken a step since. A condition that takes time is only polled. */
-  get hasActorChanged(): boolean {
-    return !this.advancesTime && !this.isEvaluating && this.condition.actorReads.hasChanged
-  }
-
-  /** Starts a new stability window now, so that the time for which the condition has already held no longer counts. */
-  restartWindow(): void {
-    this.window = new StabilityWindow(this.run.cluster, this.definition.wait.stableForMs)
-  }
-
   /**
    * Moves the wait on: starts the timeout, evaluates the condition, and starts or discards its stability window. No
    * evaluation happens while a generated fault is active, or before the next poll of a condition that takes time.
@@ -176,12 +139,14 @@ export class EventuallyCondition {
     }
     const deadlineMs = this.startMs + withinMs
     if (cluster.now < this.nextPollMs) return false
-    // A condition that may take time would hold up the other one, so it cuts in only for its last poll.
+    // A condition that may take time would hold up the one that is in mid-call, so it cuts in only for its last poll.
     const isLastPoll = this.window === undefined && cluster.now >= deadlineMs
-    if (isNested && !this.isInstant && !isLastPoll) return false
+    const mustWaitForOther = isNested && !this.isInstant && !isLastPoll
+    if (mustWaitForOther) return false
     this.updateStabilityWindow(freshness, deadlineMs)
     // A fault can start during a call that takes time.
     if (this.advancesTime) this.restartOnNewFault(listScheduledFaults(cluster.system))
+    // If that fault has restarted the wait, the result no longer counts.
     if (this.startMs === undefined) return false
     if (this.advancesTime) this.schedulePoll(this.startMs, this.window === undefined ? deadlineMs : stableUntilMs)
     if (this.window === undefined) {
@@ -212,6 +177,48 @@ export class EventuallyCondition {
     const isFaultStillToCome = listScheduledFaults(cluster.system).some(isScheduledByScript)
     if (isFaultStillToCome || !this.window.hasEnded(freshness)) return false
     return this.isStatusUpToDate(freshness, this.startMs)
+  }
+
+  /** When the present stability window began. Undefined while the condition is false. */
+  get trueSinceMs(): number | undefined {
+    return this.window?.sinceMs
+  }
+
+  /** The etcd revision at which the present stability window began. Undefined while the condition is false. */
+  get trueSinceRevision(): number | undefined {
+    return this.window?.sinceRevision
+  }
+
+  /** Whether the simulator chooses the length of the stability window, because the test gives no `stableFor`. */
+  get hasDefaultWindow(): boolean {
+    return this.definition.wait.stableForMs === undefined
+  }
+
+  /** Whether an actor that the condition has read has taken a step since. A condition that takes time is only polled. */
+  get hasActorChanged(): boolean {
+    return !this.advancesTime && !this.isEvaluating && this.condition.actorReads.hasChanged
+  }
+
+  /** Restarts the timeout and the stability window at the next `update`. */
+  restart(): void {
+    this.unscheduleTimeout()
+    this.startMs = undefined
+    this.nextPollMs = -Infinity
+    this.window = undefined
+    this.restartedWorkload = undefined
+    this.extendedWindow = []
+    this.condition.skipHistory()
+  }
+
+  /** Call this when the wait is over. Otherwise a later wait could not skip the idle time around the timeout. */
+  unscheduleTimeout(): void {
+    this.cancelDeadline?.()
+    this.cancelDeadline = undefined
+  }
+
+  /** Starts a new stability window now, so that the time for which the condition has already held no longer counts. */
+  restartWindow(): void {
+    this.window = new StabilityWindow(this.run.cluster, this.definition.wait.stableForMs)
   }
 
   /** Whether the condition is true now. Unlike `update`, it ignores earlier states, the timeout and the window. */
@@ -296,7 +303,8 @@ export class EventuallyCondition {
       const { readyWorkloads } = this.condition
       const restarted = holds && this.window ? this.findRelevantRestart(readyWorkloads) : undefined
       this.readyWorkloads = readyWorkloads
-      if ((!holds || restarted) && stableForMs !== 0) {
+      const isInterrupted = !holds || restarted !== undefined
+      if (isInterrupted && stableForMs !== 0) {
         this.extendedWindow = this.window?.describeExtension() ?? this.extendedWindow
         this.window = undefined
         this.restartedWorkload = restarted
@@ -352,7 +360,8 @@ export class EventuallyCondition {
       const attempt = this.interpreter.attempt(() => predicate(cluster))
       const isTrue = attempt.value === true
       if (onAttempt !== undefined) withoutReportingReads(() => onAttempt(isTrue))
-      if (this.isFirstAttempt && isTrue && cluster.clock.now === now) this.warnOfCumulativeReads()
+      const isTrueAtOnce = this.isFirstAttempt && isTrue && cluster.clock.now === now
+      if (isTrueAtOnce) this.warnOfCumulativeReads()
       if (this.isFirstAttempt) this.wasTrueAtFirst = isTrue
       this.isFirstAttempt = false
       return attempt
@@ -402,6 +411,7 @@ export class EventuallyCondition {
     const mayBeTransient = hasBecomeTrue && !condition.lacksData && restartedWorkload === undefined
     // A condition with its own explanation comes from a model, a search or a flag, where runUntil cannot be called.
     const hint = mayBeTransient && explain === undefined ? TRANSIENT_STATE_HINT : ''
+    // A condition whose last call returned true can still time out, if that result came after the deadline.
     const isLate = lastAttempt.value === true && (this.advancesTime || this.timer.isSlow || !this.hasBeenInTime)
     let reasons: readonly string[] = isLate
       ? [this.timer.describeLateResult(startMs)]
