@@ -1,4 +1,14 @@
-/** `createMachineModel`: makes any machine traversable by `@xstate/graph`. */
+/**
+ * `createMachineModel` makes any XState machine traversable by `@xstate/graph`, even one with timers, invoked actors or
+ * events that need data. It explores the machine once, and returns logic that follows the resulting finite graph.
+ *
+ *     const model = createMachineModel(kubeletMachine)
+ *     const paths = getShortestPaths(model.logic, model.options)
+ *
+ * `buildModelGraph` explores in one of two ways. A user's machine is searched exhaustively, with the sample events of
+ * the options. A built-in machine needs realistic events, such as API responses, so those are recorded in simulated
+ * clusters and guide the search. The option `runs` does the same for a user's machine.
+ */
 
 import * as v from 'valibot'
 import {
@@ -187,7 +197,7 @@ export function createMachineModel<M extends AnyStateMachine>(
     })),
     getPathTo(state) {
       checkArguments('getPathTo(state)', arguments, [stringSchema])
-      return toPath(findNodeIn(machine, steps, state))
+      return toPath(findFirstNodeInState(machine, steps, state))
     },
     getPathsFromEvents(events) {
       rejectExtraArguments('getPathsFromEvents(events)', arguments)
@@ -221,6 +231,11 @@ const pathSchema = v.optional(openObject({ steps: listOf(v.unknown()) }))
 
 const MODEL_OPTION_NAMES = ['input', 'events', 'runs', 'maxDepth', 'maxStates', ...GRAPH_OPTIONS]
 
+/**
+ * Validates the options of a model, and fills in their defaults.
+ *
+ * @throws {UsageError} When an option is unknown or invalid.
+ */
 export function resolveSettings<M extends AnyStateMachine>(
   machine: M,
   options: MachineModelOptions<M>,
@@ -254,26 +269,17 @@ export function resolveSettings<M extends AnyStateMachine>(
 export const isEventList = (events: unknown): events is readonly EventObject[] =>
   Array.isArray(events) && events.every((event) => typeof event?.type === 'string')
 
+type ModelGraph = SampleSource & { readonly complete: boolean; readonly assumptions?: readonly string[] }
+
+/** Explores the machine with events that are recorded in simulated clusters, if there are runs to record them from. */
 function buildModelGraph<M extends AnyStateMachine>(
   settings: SearchSettings,
   { input, runs }: MachineModelOptions<M>,
-): SampleSource & { readonly complete: boolean; readonly assumptions?: readonly string[] } {
+): ModelGraph {
   const { machine } = settings
   // `machine.provide` keeps the config, so a variant of a built-in machine gets the same payloads.
   const builtIn = machineCatalog.find((entry) => entry.machine.config === machine.config)
-  if (builtIn === undefined && runs === undefined) {
-    const root = startMachine(machine, input, settings.fromState)
-    const { tracksDeadlines, assumptions } = chooseTimerOrder(settings, root)
-    const ordered = { ...settings, tracksDeadlines }
-    return {
-      ...searchExhaustively(ordered, root),
-      assumptions,
-      listStimuli(node, events) {
-        const stimuli = events?.map((event) => ({ event })) ?? listStimuli(ordered, node)
-        return stimuli.filter((stimulus) => !tracksDeadlines || mayComeNext(node, stimulus))
-      },
-    }
-  }
+  if (builtIn === undefined && runs === undefined) return searchWithSampleEvents(settings, input)
   const unsupported = GRAPH_OPTIONS.find((name) => settings[name] !== undefined)
   if (unsupported !== undefined)
     throw new UsageError(
@@ -303,6 +309,22 @@ function buildModelGraph<M extends AnyStateMachine>(
   return { graph: guided.toGraph(), complete: false, listStimuli: (node, events) => guided.listStimuli(node, events) }
 }
 
+/** Explores every snapshot that the machine's own events and timers lead to, within the limits of `settings`. */
+function searchWithSampleEvents(settings: SearchSettings, input: unknown): ModelGraph {
+  const root = startMachine(settings.machine, input, settings.fromState)
+  const { tracksDeadlines, assumptions } = chooseTimerOrder(settings, root)
+  const ordered = { ...settings, tracksDeadlines }
+  return {
+    ...searchExhaustively(ordered, root),
+    assumptions,
+    listStimuli(node, events) {
+      const stimuli = events?.map((event) => ({ event })) ?? listStimuli(ordered, node)
+      return stimuli.filter((stimulus) => !tracksDeadlines || mayComeNext(node, stimulus))
+    },
+  }
+}
+
+/** Returns the root of the graph: the machine's initial snapshot, or `fromState`. */
 export function startMachine(machine: AnyStateMachine, input: unknown, fromState?: AnyMachineSnapshot): ModelNode {
   const event = { type: ACTOR_START_EVENT, input }
   try {
@@ -314,7 +336,12 @@ export function startMachine(machine: AnyStateMachine, input: unknown, fromState
   }
 }
 
-function findNodeIn(machine: AnyStateMachine, nodes: readonly ModelNode[], name: string): ModelNode | undefined {
+/** Returns the first of `nodes` that is in the named state, or has passed through it. */
+function findFirstNodeInState(
+  machine: AnyStateMachine,
+  nodes: readonly ModelNode[],
+  name: string,
+): ModelNode | undefined {
   const states = listStateNodes(machine).slice(1)
   const state = states.find((candidate) => formatStatePath(candidate) === name)
   if (state === undefined) {
@@ -324,15 +351,12 @@ function findNodeIn(machine: AnyStateMachine, nodes: readonly ModelNode[], name:
   return nodes.find((candidate) => candidate.states.has(state))
 }
 
-/** JSON loses the caches and disks in recorded events. Every delivery shows that, because its `disk` is lost too. */
-function assertNotSerialized({ id }: AnyStateMachine, delivery: EventDeliveryMetadata): void {
-  const isIntact = delivery.disk === undefined ? 'disk' in delivery : delivery.disk instanceof SortedMap
-  if (!isIntact)
-    throw new UsageError(
-      `${id}: the events of this path are incomplete, because recorded events do not survive JSON. Generate the path again, for example with model.getPathTo(state).`,
-    )
-}
-
+/**
+ * Sends the events of a path to `machine`, and returns a node for the start and for each step.
+ *
+ * @param findPrefix Returns the path from the root to the snapshot with which a path begins, if the graph has that
+ * snapshot.
+ */
 function replayPath(
   machine: AnyStateMachine,
   root: ModelNode,
@@ -359,4 +383,13 @@ function replayPath(
     }
   }
   return nodes
+}
+
+/** JSON loses the caches and disks in recorded events. Every delivery shows that, because its `disk` is lost too. */
+function assertNotSerialized({ id }: AnyStateMachine, delivery: EventDeliveryMetadata): void {
+  const isIntact = delivery.disk === undefined ? 'disk' in delivery : delivery.disk instanceof SortedMap
+  if (!isIntact)
+    throw new UsageError(
+      `${id}: the events of this path are incomplete, because recorded events do not survive JSON. Generate the path again, for example with model.getPathTo(state).`,
+    )
 }

@@ -1,4 +1,19 @@
-/** The search driver runs one test many times and shrinks its failures. A strategy chooses the seeds and faults. */
+/**
+ * The driver of every fault search: runs one test many times, and reduces its failures to the faults that matter.
+ *
+ * A `SearchStrategy` chooses the seed and the faults of each run, which is called a job. seeds.ts has the default
+ * strategy, and systematic/ has the one that tries a fault at each API write. A search has two stages:
+ *
+ * 1. `driveSearch` asks the strategy for jobs, and runs them, until the strategy plans no more.
+ * 2. `concludeSearch` shrinks the failures, and judges the results. For example, if seed 7 fails with five faults, it
+ *    repeats that run with fewer, and may report a counterexample with only the one crash that is needed.
+ *
+ * `runSearch` does both on this thread. The functions are generators (`Task`), so that the CLI can run the same code
+ * with the jobs on its workers.
+ *
+ * The type parameters are the strategy's coverage (`C`), what it has found in a run (`F`), a finished run (`R`), and
+ * what the caller keeps of a run for its report (`K`).
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import type { Recording } from '#runtime/actor-system/replay/record'
@@ -142,40 +157,6 @@ export interface SearchHandlers<F, K> {
   run(job: SearchJob): SearchJobResult<F, K>
 }
 
-/** The loop of every search: plans and runs jobs until none is left, and returns their results. */
-export function* driveSearch<F, K>(
-  batch: JobBatch<SearchHandlers<F, K>>,
-  name: string,
-  pacer?: SearchPacer,
-): Task<SearchJobResult<F, K>[]> {
-  const results: SearchJobResult<F, K>[] = []
-  const getLabel = ({ seed, faults = [] }: SearchJob): string =>
-    `${name}: ${[`seed ${seed}`, ...faults.map(describeFault)].join('; ')}`
-  const isOver = (): boolean => pacer?.isOver() ?? false
-  for (let isFirstPlan = true; ; isFirstPlan = false) {
-    const plan = yield* batch.run('plan', results, `${name}: planning`)
-    if (plan === undefined) return results
-    const planned = plan.jobs.filter((job) => isFirstPlan || !countsTowardsBudget(job) || !isOver())
-    if (planned.length === 0) return results
-    const isLast = (result: SearchJobResult): boolean => plan.stopsAtFailure && hasFailed(result)
-    const onResult = (result: SearchJobResult): boolean => {
-      pacer?.noteResult(result)
-      return isLast(result)
-    }
-    const hints = pacer?.getHints()
-    const jobs = hints === undefined ? planned : planned.map((job) => ({ ...job, hints }))
-    for (const group of groupBy(jobs, ({ part = '' }) => part)) {
-      pacer?.notePlan(group)
-      const mustStop = (): boolean => countsTowardsBudget(group[0]) && isOver()
-      const finished = yield* batch.runAll('run', group, getLabel, onResult, mustStop)
-      for (const result of finished) if (result !== undefined) results.push(result)
-      if (results.some(isLast)) return results
-    }
-  }
-}
-
-const countsTowardsBudget = ({ part }: SearchJob): boolean => part === undefined || part === 'points'
-
 /** Runs a search whose test is synchronous on this thread, and returns its verdict. */
 export function runSearch<C extends Coverage, F>(
   strategy: SearchStrategy<C, F>,
@@ -211,11 +192,50 @@ export function* runLocalSearch<C extends Coverage, F, R extends FinishedRun>(
   return { verdict: yield* concludeSearch(strategy, results, keep, onProgress), results }
 }
 
+/** The loop of every search: plans and runs jobs until none is left, and returns their results. */
+export function* driveSearch<F, K>(
+  batch: JobBatch<SearchHandlers<F, K>>,
+  name: string,
+  pacer?: SearchPacer,
+): Task<SearchJobResult<F, K>[]> {
+  const results: SearchJobResult<F, K>[] = []
+  const getLabel = ({ seed, faults = [] }: SearchJob): string =>
+    `${name}: ${[`seed ${seed}`, ...faults.map(describeFault)].join('; ')}`
+  const isOver = (): boolean => pacer?.isOver() ?? false
+  for (let isFirstPlan = true; ; isFirstPlan = false) {
+    const plan = yield* batch.run('plan', results, `${name}: planning`)
+    if (plan === undefined) return results
+    const mayStart = (job: SearchJob): boolean => isFirstPlan || !countsTowardsBudget(job) || !isOver()
+    const planned = plan.jobs.filter(mayStart)
+    if (planned.length === 0) return results
+    const isLast = (result: SearchJobResult): boolean => plan.stopsAtFailure && hasFailed(result)
+    const onResult = (result: SearchJobResult): boolean => {
+      pacer?.noteResult(result)
+      return isLast(result)
+    }
+    const hints = pacer?.getHints()
+    const jobs = hints === undefined ? planned : planned.map((job) => ({ ...job, hints }))
+    for (const group of groupBy(jobs, ({ part = '' }) => part)) {
+      pacer?.notePlan(group)
+      const mustStop = (): boolean => countsTowardsBudget(group[0]) && isOver()
+      const finished = yield* batch.runAll('run', group, getLabel, onResult, mustStop)
+      for (const result of finished) if (result !== undefined) results.push(result)
+      if (results.some(isLast)) return results
+    }
+  }
+}
+
+/**
+ * Whether a budget in real time can cut the job. The default search always lists its sites and runs its random seeds.
+ */
+const countsTowardsBudget = ({ part }: SearchJob): boolean => part === undefined || part === 'points'
+
 export const planSearchJobs = <F>(strategy: SearchStrategy<Coverage, F>, results: readonly SearchJobResult<F>[]) => ({
   jobs: strategy.planJobs(results),
   stopsAtFailure: strategy.stopsAtFailure,
 })
 
+/** Whether a run is the whole search and had no generated fault, so that there is nothing to shrink or repeat. */
 const isOnlyRun = ({ isSingleRun }: Pick<SearchStrategy, 'isSingleRun'>, { faults }: RunResult): boolean =>
   isSingleRun === true && faults.length === 0
 
@@ -227,6 +247,7 @@ interface SearchJobHooks<R, K> {
   readonly mayRunReference?: MayRunReference
 }
 
+/** Runs one job, and returns its result as data that a worker can send back. */
 export function* runSearchJob<F, R extends FinishedRun, K>(
   strategy: SearchStrategy<Coverage, F, R>,
   job: SearchJob,
@@ -286,12 +307,14 @@ export function* concludeSearch<C extends Coverage, F, R extends FinishedRun, K>
     return silenceTask(strategy.run(job))
   }
   const groups = strategy.groupFailures(results.filter(hasFailed))
+  // A run that depends on real time may not fail again, so it is repeated as it is, and not shrunk.
   const confirm = strategy.repeats === undefined ? shrinkFailure : repeatFailure
   const confirmed: (KeptCounterexample<K> | undefined)[] = []
   for (const group of groups) {
     const failure = yield* confirm({ strategy, keep, rerun }, group)
     confirmed.push(failure && { ...failure, ...strategy.describeGroup?.(group) })
   }
+  // A failure that has not recurred makes its runs inconclusive.
   const unconfirmed = groups.filter((_, i) => confirmed[i] === undefined)
   const judged = results.map((each) => {
     const group = unconfirmed.find((members) => members.includes(each))
@@ -324,6 +347,10 @@ const toCounterexample = <K>(failure: Diagnostic, faults: readonly Fault[], run:
   run,
 })
 
+/**
+ * Repeats the first run of a group with fewer and fewer faults, and returns the smallest run that fails in the same
+ * way.
+ */
 function* shrinkFailure<F, R extends FinishedRun, K>(
   { strategy, keep, rerun }: Conclusion<F, R, K>,
   group: readonly SearchJobResult<F, K>[],
@@ -345,12 +372,12 @@ function* shrinkFailure<F, R extends FinishedRun, K>(
   if (strategy.mayChangeSeed && smallest.result.faults.length > 0 && hasPrograms(smallest.cluster))
     smallest = (yield* findWithoutFaults(job, result, rerun)) ?? smallest
   const failure = explainFailure(smallest.cluster, smallest.result.failures[0] as Diagnostic)
-  const details = [...failure.details, ...questionFaults(smallest)]
+  const details = [...failure.details, ...noteUnrelatedFaults(smallest)]
   return { ...toCounterexample({ ...failure, details }, smallest.result.faults, keep(smallest)), ...original }
 }
 
 /** Returns a remark if programs are under test, and all faults that shrinking has left are in other processes. */
-function questionFaults({ cluster, result: { faults } }: FinishedRun): string[] {
+function noteUnrelatedFaults({ cluster, result: { faults } }: FinishedRun): string[] {
   if (faults.length === 0 || !hasPrograms(cluster) || cluster.options.controllers.length > 0) return []
   if (!faults.every((fault) => 'process' in fault && fault.process !== undefined)) return []
   return ['No fault acted on a program or on its calls, so the faults may only have changed the timing.']

@@ -1,4 +1,16 @@
-/** The default search: a run without faults, one run for each fault point, and then seeds with random faults. */
+/**
+ * The default fault search, behind `checkScenario` and `orrery test`. It stops at the first failure, and has three
+ * parts:
+ *
+ * 1. `sites`: one run without faults lists the places from which the user's own code makes calls.
+ * 2. `points`: one run for each fault point, which is one fault at the first call from one site.
+ * 3. `random`: one run for each seed, with random faults.
+ *
+ * For example, a scenario with a controller whose calls give 12 points has 1 + 12 + 20 runs by default. A scenario
+ * without a controller, program or spawned machine has only the 20 random runs.
+ *
+ * `createFaultPlanStrategy` plans these runs, and search.ts runs them and shrinks a failure.
+ */
 
 import * as v from 'valibot'
 import { DEFAULT_SEED } from '#actor-model/base/random'
@@ -77,31 +89,6 @@ export interface CheckScenarioOptions extends CommonRunOptions {
   readonly until?: Duration | undefined
 }
 
-const MAX_SEEDS = 10_000_000
-
-const EMPTY_FAULT_KINDS_MESSAGE = "must not be empty. List some kinds, or use faults: 'none' to run without faults."
-const faultKindsSchema = v.pipe(
-  listOf(oneOf([...FAULT_KINDS, 'all', 'pods'])),
-  v.check((kinds) => kinds.length > 0, EMPTY_FAULT_KINDS_MESSAGE),
-)
-
-export const checkScenarioEntries = {
-  ...runOptionsSchema.entries,
-  budget: v.optional(wholeNumber(0)),
-  seeds: v.optional(wholeNumber(1, MAX_SEEDS)),
-  seed: v.optional(wholeNumber(0)),
-  faults: v.optional(
-    v.lazy((input) => (Array.isArray(input) ? faultKindsSchema : oneOf(['all', 'default', 'none', 'pods']))),
-  ),
-  every: v.optional(durationSchema),
-  until: v.optional(durationSchema),
-}
-
-const faultProfileSchema = closedObject(
-  { kinds: v.optional(v.array(v.string())), every: checkScenarioEntries.every, until: checkScenarioEntries.until },
-  { everyMs: "write every: '30s'", untilMs: "write until: '5m'" },
-)
-
 /**
  * Runs a scenario many times with faults, as `orrery test` does, and returns the verdict. It first aims faults at the
  * calls of your own Node.js programs, controllers and spawned machines. It then tries many seeds with random faults.
@@ -128,6 +115,8 @@ export const createSeedStrategy = (scenario: Scenario, options: CheckScenarioOpt
   )
 
 /**
+ * Returns the strategy of the default search, for a scenario or for one path of a model.
+ *
  * @param run Runs the test once.
  * @param test A scenario, which supplies the defaults of the seed and of the faults, or a model's path with its points.
  */
@@ -149,8 +138,9 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
     until,
     ...runOptions
   } = parsed
-  const named = faults === 'default' ? undefined : (faults ?? profile.kinds)
-  const selection = named ?? DEFAULT_RANDOM_FAULT_KINDS
+  // Undefined stands for the default kinds, which depend on the cluster.
+  const namedKinds = faults === 'default' ? undefined : (faults ?? profile.kinds)
+  const selection = namedKinds ?? DEFAULT_RANDOM_FAULT_KINDS
   if (selection.length === 0) throw new UsageError(`faultProfile.kinds: ${EMPTY_FAULT_KINDS_MESSAGE}`)
   const hasFaults = selection !== 'none'
   const listsSites = hasFaults && budget > 0 && scenario !== undefined
@@ -166,7 +156,7 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
       const actionSeed = deriveRandom(seed, nth)
       // A model lets no time pass between its events, so their work would be over before a later first fault.
       const offsetMs = scenario === undefined ? 0 : drawFirstOffsetMs(actionSeed, everyMs)
-      const actionProfile = { kinds: listRandomKinds(cluster, named), every: everyMs, until: originMs + untilMs }
+      const actionProfile = { kinds: listRandomKinds(cluster, namedKinds), every: everyMs, until: originMs + untilMs }
       return generateRandomFaults(cluster, actionProfile, actionSeed, earliestMs + offsetMs)
     }
   const listPoints = (results: readonly PlanResult[]): readonly Fault[] =>
@@ -179,19 +169,19 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
     // The seeds of a model's search choose only the faults.
     mayChangeSeed: scenario !== undefined && !isSingleRun,
     planJobs(results) {
-      const isDue = (part: SearchJob['part']): boolean => selectPart(results, part).length === 0
+      const isStillToRun = (part: SearchJob['part']): boolean => selectPart(results, part).length === 0
       // Only a run shows that a script spawns actors, so their points follow the random runs.
       const hasUserCode = startsWithSites || results.some(({ result }) => result.hits !== undefined)
-      if (listsSites && hasUserCode && isDue('sites')) return [{ part: 'sites', seed: firstSeed, faults: [] }]
-      const points = isDue('points') ? listPoints(results).slice(0, budget) : []
-      const length = isDue('random') ? seeds : 0
+      if (listsSites && hasUserCode && isStillToRun('sites')) return [{ part: 'sites', seed: firstSeed, faults: [] }]
+      const points = isStillToRun('points') ? listPoints(results).slice(0, budget) : []
+      const randomRuns = isStillToRun('random') ? seeds : 0
       return [
         ...points.map((fault): SearchJob => ({ part: 'points', seed: firstSeed, faults: [fault] })),
-        ...Array.from({ length }, (_, i): SearchJob => ({ part: 'random', seed: firstSeed + i })),
+        ...Array.from({ length: randomRuns }, (_, i): SearchJob => ({ part: 'random', seed: firstSeed + i })),
       ]
     },
     *run({ part, seed, faults: given }) {
-      if (part === 'sites') return yield* runAndListPoints(run, { ...runOptions, seed }, named)
+      if (part === 'sites') return yield* runAndListPoints(run, { ...runOptions, seed }, namedKinds)
       const finished = yield* run({
         ...runOptions,
         seed,
@@ -200,7 +190,11 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
         checksInForks: seed === firstSeed && given === undefined && !startsWithSites,
       })
       if (!hasFaults) return finished
-      const result = requireFaultOnUserCode(finished.cluster, finished.result, listRandomKinds(finished.cluster, named))
+      const result = requireFaultOnUserCode(
+        finished.cluster,
+        finished.result,
+        listRandomKinds(finished.cluster, namedKinds),
+      )
       // The recording also has the generated faults that never fired, so a replay must generate them again.
       const replay = given === undefined && { replayJob: { seed } }
       return { ...finished, ...replay, result }
@@ -218,11 +212,38 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
       if (gap === undefined && areRandomFaultsRequested && hasTriedOnlyPoints(results))
         return { coverage, warnings: [...warnings, ONLY_POINTS_TRIED] }
       if (gap === undefined) return { coverage, warnings }
+      // If the user has asked for faults and none was tested, a pass would mislead. Otherwise a warning is enough.
       if (areFaultsRequested) return { coverage, warnings, inconclusive: [toInconclusiveReason(createWarning(gap))] }
       return { coverage, warnings: [...warnings, createWarning(gap)] }
     },
   }
 }
+
+const MAX_SEEDS = 10_000_000
+
+const EMPTY_FAULT_KINDS_MESSAGE = "must not be empty. List some kinds, or use faults: 'none' to run without faults."
+
+const faultKindsSchema = v.pipe(
+  listOf(oneOf([...FAULT_KINDS, 'all', 'pods'])),
+  v.check((kinds) => kinds.length > 0, EMPTY_FAULT_KINDS_MESSAGE),
+)
+
+export const checkScenarioEntries = {
+  ...runOptionsSchema.entries,
+  budget: v.optional(wholeNumber(0)),
+  seeds: v.optional(wholeNumber(1, MAX_SEEDS)),
+  seed: v.optional(wholeNumber(0)),
+  faults: v.optional(
+    v.lazy((input) => (Array.isArray(input) ? faultKindsSchema : oneOf(['all', 'default', 'none', 'pods']))),
+  ),
+  every: v.optional(durationSchema),
+  until: v.optional(durationSchema),
+}
+
+const faultProfileSchema = closedObject(
+  { kinds: v.optional(v.array(v.string())), every: checkScenarioEntries.every, until: checkScenarioEntries.until },
+  { everyMs: "write every: '30s'", untilMs: "write until: '5m'" },
+)
 
 /** A downtime needs a write of the script, and a disconnection a spawned actor, so they exist only as points. */
 const canBeRandom = (kind: string): boolean => kind !== 'downtime' && kind !== 'disconnect'

@@ -1,4 +1,17 @@
-/** The options of a model test. */
+/**
+ * The options of a model-based test: `ModelTest` is what the user writes, and `parseModelTest` validates it.
+ *
+ *     {
+ *       machine,
+ *       cluster: { manifests: 'k8s/' },
+ *       events: { stop: (cluster) => cluster.kubectl.scale('deployment/web', 0) },
+ *       states: { running: (c) => c.deployment('web').available, stopped: (c) => c.deployment('web').replicas === 0 },
+ *     }
+ *
+ * Parsing also leaves one form for each thing that can be written in several ways. Here, `cluster` becomes a `setup`
+ * function, and each function in `states` becomes `{ condition }`.
+ */
+
 import * as v from 'valibot'
 import type { AnyStateMachine, EventFromLogic, EventObject, SnapshotFrom } from 'xstate'
 import { millisecondsSchema, parseOptions, REAL_TIMEOUT_CURES } from '#actor-model/options/parse'
@@ -208,8 +221,126 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
 
 export const DEFAULT_STEP_TIMEOUT_MS = 600_000
 
+type ValidModelTest = v.InferOutput<typeof modelTestSchema> & { readonly setup: Callback }
+
+/** A valid test. It has a `setup` even if it was given `cluster`. The samples of `payloads` have moved to `traversal.events`. */
+export type ParsedModelTest = Omit<ValidModelTest, 'payloads'> & {
+  readonly payloads?: Readonly<Record<string, PayloadArbitrary<unknown>>>
+}
+
+const RANDOM_PATH_OPTIONS = ['count', 'length', 'payloads'] as const
+
+/** The traversal options that a list of paths allows. The inspector and `sendIgnoredEvents` use the sample events. */
+export const LIST_TRAVERSAL_OPTIONS = ['input', 'events']
+
+const TRAVERSAL_OPTIONS = [...GRAPH_OPTIONS.filter((name) => name !== 'fromState'), 'toState', 'limit', 'input']
+
+/**
+ * Validates a test, and returns it in the form that the planner and the runner use.
+ *
+ * @param source Names the test at the start of each error message, such as `model "door"`.
+ * @throws {UsageError} When an option is invalid, or would have no effect.
+ */
+export function parseModelTest(input: object, source: string): ParsedModelTest {
+  const misplaced = TRAVERSAL_OPTIONS.find((name) => name in Object(input))
+  if (misplaced !== undefined)
+    throw new UsageError(`${source}: ${misplaced} is a traversal option; write traversal: { ${misplaced} }`)
+  const valid = resolveSetup(parseOptions(modelTestSchema, input, source), source)
+  const test = moveSamplesToTraversal(expandTimerNames(valid, source), source)
+  if ('fromState' in test.traversal)
+    throw new UsageError(`${source}: fromState is not a traversal option; move it to the top level, beside setup`)
+  const wildcard = Object.keys(test.events).find(isWildcard)
+  if (wildcard !== undefined)
+    throw new UsageError(
+      `${source}: events: "${wildcard}" is a wildcard; add an action for each event that it should match`,
+    )
+  // This looks at `input`, so that only an option that the user has written is refused, and never a default.
+  const requireFor = (options: readonly string[], isMet: boolean, need: string): void => {
+    const given = options.find((option) => Reflect.get(input, option) !== undefined)
+    if (given !== undefined && !isMet) throw new UsageError(`${source}: ${given} needs ${need}`)
+  }
+  const isRandom = test.paths === 'random'
+  const hasRandomFaults = hasFaults(test) && !test.systematic
+  requireFor(['count', 'length'], isRandom, "paths: 'random'")
+  requireFor(
+    ['payloads'],
+    isRandom || test.payloads === undefined,
+    "paths: 'random', or lists of samples in place of its arbitraries",
+  )
+  requireFor(['seed'], isRandom || hasRandomFaults, "paths: 'random' or random faults")
+  // `faults: 'none'` turns a search off without removing its options.
+  if (test.faults === 'none') return test
+  requireFor(
+    ['seeds', 'every', 'until'],
+    hasRandomFaults,
+    'random faults: set the "faults" option, and leave "systematic" off',
+  )
+  requireFor(['budget'], hasFaults(test), 'the option "faults" or "systematic"')
+  requireFor(SYSTEMATIC_OPTIONS, test.systematic === true, 'systematic: true')
+  return test
+}
+
+/** Requires exactly one of `cluster` and `setup`, and turns `cluster` into a `setup`. */
+function resolveSetup(test: v.InferOutput<typeof modelTestSchema>, source: string): ValidModelTest {
+  const { cluster, setup } = test
+  if (cluster !== undefined && setup !== undefined)
+    throw new UsageError(
+      `${source}: cluster and setup both create the system under test. Remove setup, or remove cluster and call createCluster(options) in setup.`,
+    )
+  if (setup !== undefined) return { ...test, setup }
+  if (cluster === undefined)
+    throw new UsageError(
+      `${source}: nothing creates the system under test. Add cluster: { manifests: 'k8s/' }, or a function setup that returns the system.`,
+    )
+  // The result is not used, because `createCluster` derives some defaults from which options are set.
+  parseOptions(clusterOptionsSchema, cluster, `${source}: cluster`)
+  return { ...test, setup: bindToPathClock(() => createCluster(cluster)) }
+}
+
+/**
+ * Turns the lists in `payloads` into sample events of the traversal: `{ scale: [{ to: 3 }] }` becomes
+ * `{ type: 'scale', to: 3 }`. Only fast-check arbitraries remain in `payloads`.
+ */
+function moveSamplesToTraversal({ payloads = {}, ...test }: ValidModelTest, source: string): ParsedModelTest {
+  const samples: EventObject[] = []
+  const arbitraries: Record<string, PayloadArbitrary<unknown>> = {}
+  for (const [type, values] of Object.entries(payloads)) {
+    if (!Object.hasOwn(test.events, type))
+      throw new UsageError(
+        `${source}: payloads: there is no action for "${type}"; choose from ${Object.keys(test.events).join(', ')}`,
+      )
+    // `type` is assigned twice, so that it is the first key, and no field of the sample can replace it.
+    if (Array.isArray(values)) samples.push(...values.map((fields) => Object.assign({ type }, fields, { type })))
+    else arbitraries[type] = values
+  }
+  const parsed = Object.keys(arbitraries).length > 0 ? { ...test, payloads: arbitraries } : test
+  if (samples.length === 0) return parsed
+  const { events: given = [] } = test.traversal
+  const events =
+    typeof given === 'function'
+      ? (snapshot: SnapshotFrom<AnyStateMachine>) => samples.concat(given(snapshot))
+      : samples.concat(given)
+  return { ...parsed, traversal: { ...test.traversal, events } }
+}
+
+export const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
+  Object.hasOwn(states, key) || Object.hasOwn(assertions, key)
+
+export const hasFaults = ({ faults, systematic = false }: ParsedModelTest): boolean =>
+  faults === undefined ? systematic : faults !== 'none'
+
+/** Lists the options of a test that only serve to generate paths, and that a list of paths therefore does not allow. */
+export function listGeneratorOptions(test: ParsedModelTest): string[] {
+  const names: string[] = RANDOM_PATH_OPTIONS.filter((name) => test[name] !== undefined)
+  if (test.seed !== undefined && (!hasFaults(test) || test.systematic)) names.push('seed')
+  for (const name of Object.keys(test.traversal))
+    if (!LIST_TRAVERSAL_OPTIONS.includes(name)) names.push(`traversal.${name}`)
+  return names
+}
+
 type Callback = (...args: unknown[]) => unknown
 const functionSchema = v.custom<Callback>((value) => typeof value === 'function', expecting('a function'))
+/** A function of the user. It is wrapped so that `Date` shows the simulated time of the path while it runs. */
 const callbackSchema = v.pipe(functionSchema, v.transform(bindToPathClock))
 const conditionWithOptionsSchema = closedObject({ condition: callbackSchema, ...waitEntries })
 const bareConditionSchema = v.pipe(
@@ -279,104 +410,3 @@ const modelFieldsSchema = closedObject({
   realTimeout: v.optional(millisecondsSchema),
 })
 const modelTestSchema = closedObject(modelFieldsSchema.entries, REAL_TIMEOUT_CURES)
-type ValidModelTest = v.InferOutput<typeof modelTestSchema> & { readonly setup: Callback }
-/** A valid test. It has a `setup` even if it was given `cluster`. The samples of `payloads` have moved to `traversal.events`. */
-export type ParsedModelTest = Omit<ValidModelTest, 'payloads'> & {
-  readonly payloads?: Readonly<Record<string, PayloadArbitrary<unknown>>>
-}
-
-const RANDOM_PATH_OPTIONS = ['count', 'length', 'payloads'] as const
-/** The traversal options that a list of paths allows. The inspector and `sendIgnoredEvents` use the sample events. */
-export const LIST_TRAVERSAL_OPTIONS = ['input', 'events']
-const TRAVERSAL_OPTIONS = [...GRAPH_OPTIONS.filter((name) => name !== 'fromState'), 'toState', 'limit', 'input']
-
-/** @throws {UsageError} When an option is invalid, or would have no effect. */
-export function parseModelTest(input: object, source: string): ParsedModelTest {
-  const misplaced = TRAVERSAL_OPTIONS.find((name) => name in Object(input))
-  if (misplaced !== undefined)
-    throw new UsageError(`${source}: ${misplaced} is a traversal option; write traversal: { ${misplaced} }`)
-  const valid = resolveSetup(parseOptions(modelTestSchema, input, source), source)
-  const test = moveSamplesToTraversal(expandTimerNames(valid, source), source)
-  if ('fromState' in test.traversal)
-    throw new UsageError(`${source}: fromState is not a traversal option; move it to the top level, beside setup`)
-  const wildcard = Object.keys(test.events).find(isWildcard)
-  if (wildcard !== undefined)
-    throw new UsageError(
-      `${source}: events: "${wildcard}" is a wildcard; add an action for each event that it should match`,
-    )
-  const requireFor = (options: readonly string[], isMet: boolean, need: string): void => {
-    const given = options.find((option) => Reflect.get(input, option) !== undefined)
-    if (given !== undefined && !isMet) throw new UsageError(`${source}: ${given} needs ${need}`)
-  }
-  const isRandom = test.paths === 'random'
-  const hasRandomFaults = hasFaults(test) && !test.systematic
-  requireFor(['count', 'length'], isRandom, "paths: 'random'")
-  requireFor(
-    ['payloads'],
-    isRandom || test.payloads === undefined,
-    "paths: 'random', or lists of samples in place of its arbitraries",
-  )
-  requireFor(['seed'], isRandom || hasRandomFaults, "paths: 'random' or random faults")
-  // `faults: 'none'` turns a search off without removing its options.
-  if (test.faults === 'none') return test
-  requireFor(
-    ['seeds', 'every', 'until'],
-    hasRandomFaults,
-    'random faults: set the "faults" option, and leave "systematic" off',
-  )
-  requireFor(['budget'], hasFaults(test), 'the option "faults" or "systematic"')
-  requireFor(SYSTEMATIC_OPTIONS, test.systematic === true, 'systematic: true')
-  return test
-}
-
-function resolveSetup(test: v.InferOutput<typeof modelTestSchema>, source: string): ValidModelTest {
-  const { cluster, setup } = test
-  if (cluster !== undefined && setup !== undefined)
-    throw new UsageError(
-      `${source}: cluster and setup both create the system under test. Remove setup, or remove cluster and call createCluster(options) in setup.`,
-    )
-  if (setup !== undefined) return { ...test, setup }
-  if (cluster === undefined)
-    throw new UsageError(
-      `${source}: nothing creates the system under test. Add cluster: { manifests: 'k8s/' }, or a function setup that returns the system.`,
-    )
-  // The result is not used, because `createCluster` derives some defaults from which options are set.
-  parseOptions(clusterOptionsSchema, cluster, `${source}: cluster`)
-  return { ...test, setup: bindToPathClock(() => createCluster(cluster)) }
-}
-
-function moveSamplesToTraversal({ payloads = {}, ...test }: ValidModelTest, source: string): ParsedModelTest {
-  const samples: EventObject[] = []
-  const arbitraries: Record<string, PayloadArbitrary<unknown>> = {}
-  for (const [type, values] of Object.entries(payloads)) {
-    if (!Object.hasOwn(test.events, type))
-      throw new UsageError(
-        `${source}: payloads: there is no action for "${type}"; choose from ${Object.keys(test.events).join(', ')}`,
-      )
-    if (Array.isArray(values)) samples.push(...values.map((fields) => Object.assign({ type }, fields, { type })))
-    else arbitraries[type] = values
-  }
-  const parsed = Object.keys(arbitraries).length > 0 ? { ...test, payloads: arbitraries } : test
-  if (samples.length === 0) return parsed
-  const { events: given = [] } = test.traversal
-  const events =
-    typeof given === 'function'
-      ? (snapshot: SnapshotFrom<AnyStateMachine>) => samples.concat(given(snapshot))
-      : samples.concat(given)
-  return { ...parsed, traversal: { ...test.traversal, events } }
-}
-
-export const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
-  Object.hasOwn(states, key) || Object.hasOwn(assertions, key)
-
-export const hasFaults = ({ faults, systematic = false }: ParsedModelTest): boolean =>
-  faults === undefined ? systematic : faults !== 'none'
-
-/** Lists the options of a test that only serve to generate paths, and that a list of paths therefore does not allow. */
-export function listGeneratorOptions(test: ParsedModelTest): string[] {
-  const names: string[] = RANDOM_PATH_OPTIONS.filter((name) => test[name] !== undefined)
-  if (test.seed !== undefined && (!hasFaults(test) || test.systematic)) names.push('seed')
-  for (const name of Object.keys(test.traversal))
-    if (!LIST_TRAVERSAL_OPTIONS.includes(name)) names.push(`traversal.${name}`)
-  return names
-}

@@ -1,4 +1,13 @@
-/** Validates a model test and generates its paths. */
+/**
+ * Plans a model-based test before anything runs: validates the test, generates its paths, and finds what they leave
+ * untested. A path is a sequence of events through the test's machine, with the snapshot that each event leads to.
+ *
+ * For example, a door has the states `closed`, `open` and `locked`, but a guard refuses every `lock` event. The plan
+ * then has paths that open and close the door, and the gap `no path stops in the state "locked"`, which makes the
+ * verdict inconclusive. If a path sends `open` and the test has no action for that event, planning throws instead.
+ *
+ * Start with `planModelTest`. The functions that generate paths follow it, and then those that check the paths.
+ */
 
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { UsageError } from '#actor-model/options/usage-error'
@@ -66,9 +75,14 @@ export interface ModelPlan extends PathSource {
 }
 
 type PlannedSource = PathSource & Pick<ModelPlan, 'warnings'>
+/** Throws a `UsageError` that names the model, unless `problem` is undefined. */
 type ThrowIfProblem = (problem: string | undefined) => void
 
-/** @throws {UsageError} When the test is invalid. */
+/**
+ * Returns the paths to run, with what they cover and what they miss. No system under test is created.
+ *
+ * @throws {UsageError} When the test is invalid.
+ */
 export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, S>): ModelPlan {
   const name = input?.machine?.id === undefined ? 'model' : `model "${input.machine.id}"`
   const test = parseModelTest(input, name)
@@ -81,7 +95,9 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   const { paths, takenEvents } = source
   if (paths.length === 0) reject('no path ends in traversal.toState, so nothing would be tested')
   const steps = [...new Set(paths.flat())]
-  reject(findUnknownState(test) ?? findUnknownUnseenEvent(test) ?? findMissingActionOrCheck(test, steps, takenEvents))
+  reject(
+    findUnknownState(test) ?? findUnknownEventInWarnings(test) ?? findMissingActionOrCheck(test, steps, takenEvents),
+  )
   const coverage = source.getCoverage(paths)
   const untested = [
     ...findUntestedStates(test, steps, coverage),
@@ -100,6 +116,110 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   return { ...plan, paths: [...plan.paths, ...overlaps] }
 }
 
+const OPTIONS_INVALID_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs']
+
+/**
+ * Generates the paths that the option `paths` asks for: random walks, the user's list, or paths through the whole
+ * graph.
+ */
+function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PlannedSource {
+  const { machine, paths, traversal } = test
+  const options = toModelOptions(test)
+  const settings = resolveSettings(machine, options)
+  const { toState = () => true } = traversal
+  for (const [option, value] of Object.entries(traversal)) {
+    if (value === undefined) continue
+    if (paths === 'random' && OPTIONS_INVALID_FOR_RANDOM_PATHS.includes(option))
+      reject(`traversal.${option} does not apply to random paths; set "count" and "length"`)
+    if (Array.isArray(paths) && !LIST_TRAVERSAL_OPTIONS.includes(option))
+      reject(`traversal.${option} does not apply to a list of paths, which takes only "input" and "events"`)
+  }
+  if (paths === 'random') return planRandomPaths(test, settings, toState, reject)
+  if (Array.isArray(paths)) {
+    const given = followGivenPaths(settings, traversal.input, paths, reject, test.sendIgnoredEvents)
+    return { ...given, warnings: warnOfUnreliablePaths(settings.log.impureGuards, []) }
+  }
+  const canFollow = (path: PlannedPath): boolean =>
+    traversal.serializeState === undefined || isPathOfMachine(test, settings, path)
+  const model = createFiniteModel(test, options, reject)
+  const warnings = warnOfUnreliablePaths(model.warnings, model.assumptions)
+  const source = enumeratePaths(model, paths, { toState, canFollow })
+  if (traversal.serializeState === undefined || source.paths.length === 0) return { ...source, warnings }
+  // `serializeState` has merged different snapshots, so follow the events again to compute the exact snapshots.
+  const events = source.paths.map((path) => path.slice(1).map(({ event }) => event))
+  return {
+    ...followGivenPaths(settings, traversal.input, events, reject),
+    takenEvents: source.takenEvents,
+    isBounded: true,
+    warnings,
+  }
+}
+
+/** Builds the graph of all snapshots. Rejects a machine that throws, or that has too many snapshots and no bound. */
+function createFiniteModel(
+  { machine, traversal: { limit, maxDepth, maxStates } }: ParsedModelTest,
+  options: MachineModelOptions<AnyStateMachine>,
+  reject: ThrowIfProblem,
+) {
+  const isBounded = maxDepth !== undefined || maxStates !== undefined
+  if (!isBounded && builtInMachines.some(({ config }) => config === machine.config))
+    reject(
+      'this machine is a part of Kubernetes, whose events come from the other components. To generate and replay its paths, use createMachineModel. To test it in a cluster, write a model of what a user does; see docs/guides/built-in-machines.md',
+    )
+  const model = createMachineModel(machine, limit === undefined ? options : { maxStates: limit, ...options })
+  for (const { path, ...exception } of model.errors) {
+    const earlierEvents = path.steps.slice(1).map(({ event }) => event)
+    reject(describeException({ ...exception, earlierEvents }, 'a list of samples for it to the "payloads" option'))
+  }
+  if (!model.complete && !isBounded)
+    reject(
+      "the model has too many snapshots (combinations of state and context) to generate paths for; leave the context that does not matter out of traversal.serializeState, limit the context with guards, set traversal.maxDepth, or use paths: 'random'",
+    )
+  return model
+}
+
+/** Whether the machine goes through the states of a path if no snapshots are merged. */
+function isPathOfMachine(test: ParsedModelTest, settings: SearchSettings, path: PlannedPath): boolean {
+  const model = new LazyModel(settings, startMachine(test.machine, test.traversal.input, test.fromState))
+  let actual = model.root
+  for (const step of path.slice(1)) {
+    const next = model.listFixedEdges(actual).find(({ event }) => formatValue(event) === formatValue(step.event))
+    if (next === undefined || getStateKey(next) !== getStateKey(step)) return false
+    actual = next
+  }
+  return true
+}
+
+function planRandomPaths(
+  test: ParsedModelTest,
+  settings: SearchSettings,
+  toState: WalkOptions['toState'],
+  reject: ThrowIfProblem,
+): PlannedSource {
+  const { machine, traversal, count = 30, length = 10, seed = 1, payloads = {} } = test
+  const arbitraries = new Map(Object.entries(payloads))
+  const root = startMachine(machine, traversal.input, test.fromState)
+  const { assumptions, hasGivenUpFiniteModel: hasGivenUp } = chooseTimerOrder(settings, root)
+  // Deadlines cost a walk nothing. But where they multiply the snapshots, a short walk would not reach the long timer.
+  const source = generateRandomPaths({ ...settings, tracksDeadlines: !hasGivenUp }, root, {
+    count,
+    length,
+    seed,
+    arbitraries,
+    toState,
+  })
+  for (const [event, { message, node }] of settings.errors) {
+    const earlierEvents = listPathNodes(node).map(({ stimulus }) => stimulus.event)
+    const exception = { event, message, state: formatStateValue(node.snapshot.value), earlierEvents }
+    reject(describeException(exception, 'a fast-check arbitrary for it to the "payloads" option'))
+  }
+  return { ...source, warnings: warnOfUnreliablePaths(settings.log.impureGuards, hasGivenUp ? assumptions : []) }
+}
+
+/**
+ * If transitions have answers (`meta.answer`), makes sure that paths go on with events whose answers tell the target of
+ * a transition from its source. Otherwise a system that gives the right answer, but stays in its state, could pass.
+ */
 function addDistinguishingSequences(test: ParsedModelTest, source: PlannedSource): PlannedSource {
   if (!hasAnswers(test.machine)) return source
   const needsNoConditions = answersEveryEvent(test.machine)
@@ -114,7 +234,9 @@ function planIgnoredEvents(plan: ModelPlan, reject: ThrowIfProblem): ModelPlan {
   const { test } = plan
   const isRecorded = plan.paths.some((path) => path.some(({ event }) => '$delivery' in event))
   if (isRecorded && test.sendIgnoredEvents) reject('sendIgnoredEvents does not apply to recorded payloads')
-  if (isRecorded || !(test.sendIgnoredEvents || isWarningOn(test.warnings, 'refused-events'))) return plan
+  if (isRecorded) return plan
+  const needsIgnoredEvents = test.sendIgnoredEvents || isWarningOn(test.warnings, 'refused-events')
+  if (!needsIgnoredEvents) return plan
   const ignored = new IgnoredEvents(test, resolveSettings(test.machine, toModelOptions(test)), plan)
   if (test.sendIgnoredEvents) return { ...plan, ...ignored.addToPaths() }
   const warnings = warnOfItems(ignored.listUnsentRefusals(), {
@@ -126,6 +248,7 @@ function planIgnoredEvents(plan: ModelPlan, reject: ThrowIfProblem): ModelPlan {
   return { ...plan, warnings: [...plan.warnings, ...warnings] }
 }
 
+/** Converts the test's `traversal` and `fromState` into the options of `createMachineModel`. */
 function toModelOptions(test: ParsedModelTest): MachineModelOptions<AnyStateMachine> {
   const { machine, traversal, fromState } = test
   const { toState, limit: _limit, ...rest } = traversal
@@ -154,102 +277,7 @@ function addWildcardEvents(
   return [...samples, ...matched.map((type) => ({ type }))]
 }
 
-const OPTIONS_INVALID_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs']
-
-function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PlannedSource {
-  const { machine, paths, traversal } = test
-  const options = toModelOptions(test)
-  const settings = resolveSettings(machine, options)
-  const { toState = () => true } = traversal
-  for (const [option, value] of Object.entries(traversal)) {
-    if (value === undefined) continue
-    if (paths === 'random' && OPTIONS_INVALID_FOR_RANDOM_PATHS.includes(option))
-      reject(`traversal.${option} does not apply to random paths; set "count" and "length"`)
-    if (Array.isArray(paths) && !LIST_TRAVERSAL_OPTIONS.includes(option))
-      reject(`traversal.${option} does not apply to a list of paths, which takes only "input" and "events"`)
-  }
-  if (paths === 'random') return planRandomPaths(test, settings, toState, reject)
-  if (Array.isArray(paths)) {
-    const given = followGivenPaths(settings, traversal.input, paths, reject, test.sendIgnoredEvents)
-    return { ...given, warnings: warnOfSearch(settings.log.impureGuards, []) }
-  }
-  const canFollow = (path: PlannedPath): boolean =>
-    traversal.serializeState === undefined || isPathOfMachine(test, settings, path)
-  const model = createFiniteModel(test, options, reject)
-  const warnings = warnOfSearch(model.warnings, model.assumptions)
-  const source = enumeratePaths(model, paths, { toState, canFollow })
-  if (traversal.serializeState === undefined || source.paths.length === 0) return { ...source, warnings }
-  // `serializeState` has merged different snapshots, so follow the events again to compute the exact snapshots.
-  const events = source.paths.map((path) => path.slice(1).map(({ event }) => event))
-  return {
-    ...followGivenPaths(settings, traversal.input, events, reject),
-    takenEvents: source.takenEvents,
-    isBounded: true,
-    warnings,
-  }
-}
-
-/** Whether the machine goes through the states of a path if no snapshots are merged. */
-function isPathOfMachine(test: ParsedModelTest, settings: SearchSettings, path: PlannedPath): boolean {
-  const model = new LazyModel(settings, startMachine(test.machine, test.traversal.input, test.fromState))
-  let actual = model.root
-  for (const step of path.slice(1)) {
-    const next = model.listFixedEdges(actual).find(({ event }) => formatValue(event) === formatValue(step.event))
-    if (next === undefined || getStateKey(next) !== getStateKey(step)) return false
-    actual = next
-  }
-  return true
-}
-
-function createFiniteModel(
-  { machine, traversal: { limit, maxDepth, maxStates } }: ParsedModelTest,
-  options: MachineModelOptions<AnyStateMachine>,
-  reject: ThrowIfProblem,
-) {
-  const isBounded = maxDepth !== undefined || maxStates !== undefined
-  if (!isBounded && builtInMachines.some(({ config }) => config === machine.config))
-    reject(
-      'this machine is a part of Kubernetes, whose events come from the other components. To generate and replay its paths, use createMachineModel. To test it in a cluster, write a model of what a user does; see docs/guides/built-in-machines.md',
-    )
-  const model = createMachineModel(machine, limit === undefined ? options : { maxStates: limit, ...options })
-  for (const { path, ...exception } of model.errors) {
-    const earlierEvents = path.steps.slice(1).map(({ event }) => event)
-    reject(describeException({ ...exception, earlierEvents }, 'a list of samples for it to the "payloads" option'))
-  }
-  if (!model.complete && !isBounded)
-    reject(
-      "the model has too many snapshots (combinations of state and context) to generate paths for; leave the context that does not matter out of traversal.serializeState, limit the context with guards, set traversal.maxDepth, or use paths: 'random'",
-    )
-  return model
-}
-
-function planRandomPaths(
-  test: ParsedModelTest,
-  settings: SearchSettings,
-  toState: WalkOptions['toState'],
-  reject: ThrowIfProblem,
-): PlannedSource {
-  const { machine, traversal, count = 30, length = 10, seed = 1, payloads = {} } = test
-  const arbitraries = new Map(Object.entries(payloads))
-  const root = startMachine(machine, traversal.input, test.fromState)
-  const { assumptions, hasGivenUpFiniteModel: hasGivenUp } = chooseTimerOrder(settings, root)
-  // Deadlines cost a walk nothing. But where they multiply the snapshots, a short walk would not reach the long timer.
-  const source = generateRandomPaths({ ...settings, tracksDeadlines: !hasGivenUp }, root, {
-    count,
-    length,
-    seed,
-    arbitraries,
-    toState,
-  })
-  for (const [event, { message, node }] of settings.errors) {
-    const earlierEvents = listPathNodes(node).map(({ stimulus }) => stimulus.event)
-    const exception = { event, message, state: formatStateValue(node.snapshot.value), earlierEvents }
-    reject(describeException(exception, 'a fast-check arbitrary for it to the "payloads" option'))
-  }
-  return { ...source, warnings: warnOfSearch(settings.log.impureGuards, hasGivenUp ? assumptions : []) }
-}
-
-const warnOfSearch = (impureGuards: Iterable<string>, timerAssumptions: readonly string[]): Warning[] => [
+const warnOfUnreliablePaths = (impureGuards: Iterable<string>, timerAssumptions: readonly string[]): Warning[] => [
   ...warnOfItems([...impureGuards], {
     id: 'impure-guard',
     message: 'A guard of the model reads the clock or a random number.',
@@ -298,6 +326,7 @@ function classifyUntested(
   const { toState, stopWhen, filterEvents } = test.traversal
   const isSelected = Array.isArray(test.paths) || (toState ?? stopWhen ?? filterEvents) !== undefined
   if (isSelected) return { gaps: [], warnings: [] }
+  // With `fromState`, a part of the model may be out of reach by design, so only what borders on the paths is a gap.
   const gaps = untested.filter(({ isAdjacent }) => isAdjacent || test.fromState === undefined).map(({ gap }) => gap)
   const warnings = warnOfItems(listUntakenTransitions(test, coverage), {
     id: 'untaken-transitions',
@@ -308,6 +337,7 @@ function classifyUntested(
   return { gaps, warnings }
 }
 
+/** Returns the warning with the items as its details, or nothing if there are no items. */
 const warnOfItems = (details: readonly string[], warning: WarningInput): Warning[] =>
   details.length === 0 ? [] : [createWarning({ ...warning, details })]
 
@@ -324,6 +354,7 @@ function listUntakenTransitions(
     .map(({ text }) => text)
 }
 
+/** Checks that `states`, `assertions` and `allowUnreached` name only what the model has. */
 function findUnknownState({
   machine,
   events,
@@ -346,7 +377,8 @@ function findUnknownState({
   return undefined
 }
 
-function findUnknownUnseenEvent({ machine, events, warnings = {} }: ParsedModelTest): string | undefined {
+/** Checks that each key such as `unseen-step:open` in the option `warnings` names an event of the test. */
+function findUnknownEventInWarnings({ machine, events, warnings = {} }: ParsedModelTest): string | undefined {
   const timers = listStateNodes(machine).flatMap(({ after }) => after.map(({ eventType }) => eventType))
   const types = new Set([...Object.keys(events), ...timers])
   for (const { name, subject } of Object.keys(warnings).map(parseWarningId))
@@ -364,7 +396,8 @@ function findMissingActionOrCheck(
   const unknown = Object.keys(test.events).find((type) => !taken.has(type) && findTransitions(test, type).length === 0)
   const hint = unknown === undefined ? '' : `. There is one for "${unknown}", which the model never takes`
   for (const { event, state } of steps) {
-    if (event.type !== 'xstate.init' && !isTimerEvent(event) && !Object.hasOwn(test.events, event.type))
+    const needsAction = event.type !== 'xstate.init' && !isTimerEvent(event)
+    if (needsAction && !Object.hasOwn(test.events, event.type))
       return `events: a path sends an event that has no function to carry it out; add an action for "${event.type}"${hint}`
     if (!hasCheck(test, state))
       return `states: a path reaches a state in which nothing is checked; add a condition or an assertion for "${listActiveKeys(state).at(-2) ?? '*'}"`

@@ -1,4 +1,15 @@
-/** What a systematic search has covered, and what it could not test. */
+/**
+ * Sums up what a systematic search has covered, and reports what it could not test.
+ *
+ * The search first runs a test without faults. That *reference run* lists the faults that are possible (`nextFaults`),
+ * and each of them gets a run of its own. Unless the option `depth` is 1, those runs list second faults in turn. The
+ * depth of a run is its number of faults, so the `total` at one depth comes from the runs of the depth before.
+ *
+ * For example, the reference run lists 40 faults. If `budget: 30` leaves ten of them untried and the others fire,
+ * `singles` is `{ run: 30, total: 40 }`, with a warning. If no fault was injected at all, the verdict is inconclusive.
+ *
+ * Start with `summarizeSearch`. `formatFaultCoverage` prints its `coverage`.
+ */
 
 import { rejectArgumentsBeyondIndex } from '#actor-model/options/arguments'
 import { parseOptions } from '#actor-model/options/parse'
@@ -109,6 +120,7 @@ export interface WriteFindings {
 }
 export type WriteResult = SearchJobResult<WriteFindings>
 
+/** The options of the search that its summary depends on. */
 interface SearchRequest {
   readonly faults: readonly SystematicFaultKind[]
   readonly controllers?: readonly string[] | undefined
@@ -119,11 +131,7 @@ interface SearchRequest {
   readonly compareFinalState: boolean
 }
 
-export const countFaults = ({ job }: WriteResult): number => job.faults?.length ?? 0
-
-const isFinalStateUncompared = (each: WriteResult): boolean =>
-  !hasFailed(each) && each.result.warnings.some(({ property }) => property === UNJUDGED_RUN)
-
+/** Returns the coverage of a search, with the warnings and inconclusive reasons that concern the search as a whole. */
 export function summarizeSearch(
   results: readonly WriteResult[],
   request: SearchRequest,
@@ -132,6 +140,7 @@ export function summarizeSearch(
   const countFaultsAtDepth = (depth: number, kind?: string): FaultCount => {
     const matches = (fault: Fault | undefined): boolean =>
       kind === undefined || (fault !== undefined && getSystematicKind(fault) === kind)
+    // A run has tested its faults only if all have fired, and its final state could be judged.
     const fired = withFaults(depth).filter(
       (each) => each.result.faults.length === depth && !isFinalStateUncompared(each),
     )
@@ -140,20 +149,21 @@ export function summarizeSearch(
       total: withFaults(depth - 1).flatMap(({ found }) => found?.nextFaults.filter(matches) ?? []).length,
     }
   }
-  const [singles, pairs] = [countFaultsAtDepth(1), countFaultsAtDepth(2)]
+  const singles = countFaultsAtDepth(1)
+  const pairs = countFaultsAtDepth(2)
   const referenceRuns = results.flatMap(({ found }) => found?.referenceRun ?? [])
   const writes = new Map(referenceRuns.flatMap(({ chosen }) => chosen.map((name) => [name, 0])))
   for (const name of referenceRuns.flatMap((referenceRun) => referenceRun.writes))
     writes.set(name, (writes.get(name) ?? 0) + 1)
-  const hasStarted = withFaults(0).some(hasPassed)
+  const hasReference = withFaults(0).some(hasPassed)
   const isCompared = request.compareFinalState && referenceRuns.every(({ hasFinalState }) => hasFinalState)
   const hasWrites = referenceRuns.some((referenceRun) => referenceRun.writes.length > 0)
-  const unusable = request.faults
+  const inapplicableKinds = request.faults
     .filter((kind) => countFaultsAtDepth(1, kind).total === 0)
     .map((kind) => `${kind} ${hasWrites ? FAULT_PREREQUISITES[kind] : 'needs a write'}`)
   const periodic = new Set(isCompared ? referenceRuns.flatMap((referenceRun) => referenceRun.periodic) : [])
   const skipped = [
-    ...unusable,
+    ...inapplicableKinds,
     ...new Set(referenceRuns.flatMap((referenceRun) => referenceRun.skipped)),
     ...describeUncoveredRuns(results),
     ...[...periodic].map((resource) => `the search for extra ${resource}, which are also created on a timer`),
@@ -177,10 +187,11 @@ export function summarizeSearch(
     }),
     ...(reached && { reached }),
     ...(request.accepted && { accepted: countAcceptedRuns(request.accepted, results) }),
-    skipped: hasStarted ? skipped : [`all faults, because ${explainMissingReference(withFaults(0))}`],
+    skipped: hasReference ? skipped : [`all faults, because ${explainMissingReference(withFaults(0))}`],
   }
-  if (!hasStarted) return { coverage }
+  if (!hasReference) return { coverage }
   const writers = [...new Set(referenceRuns.flatMap((referenceRun) => referenceRun.writers))].sort()
+  // A controller that the user has named must write. One that was chosen by default may be idle, if others are not.
   const mustWrite = request.controllers ?? (singles.total === 0 ? [...writes.keys()] : [])
   const matchedNames = referenceRuns.flatMap((referenceRun) => referenceRun.matchedNames ?? [])
   const idle = mustWrite
@@ -207,6 +218,12 @@ export function summarizeSearch(
     ],
   }
 }
+
+/** The number of faults that a run was given. Fewer may have fired. */
+export const countFaults = ({ job }: WriteResult): number => job.faults?.length ?? 0
+
+const isFinalStateUncompared = (each: WriteResult): boolean =>
+  !hasFailed(each) && each.result.warnings.some(({ property }) => property === UNJUDGED_RUN)
 
 /** Says why the runs without faults have given no reference, which they can fail to do even if each has passed. */
 function explainMissingReference(results: readonly WriteResult[]): string {

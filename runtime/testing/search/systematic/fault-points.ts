@@ -1,4 +1,24 @@
-/** Lists the faults that can be injected in a run: at each write for the systematic search, or once at each site. */
+/**
+ * Turns the requests that a `WriteObserver` has seen in one run into the faults to inject in later runs.
+ *
+ * A run is deterministic, so a fault can start at a request of the earlier run. For example, the first pod that the
+ * ReplicaSet controller creates gives, among others, a `crash` of its process with this trigger:
+ *
+ *     start: { controller: 'replicaset', request: { verb: 'create', resource: 'pods', … }, nth: 1 }
+ *
+ * There are two entry points. `listFaults` serves the systematic search, and lists faults at every write. `listSites`
+ * serves the default search, and lists faults only at the first call from each site, which is a place in the user's
+ * code.
+ *
+ * Which faults apply depends on who has sent the request:
+ * - A Node.js program in a pod has `write.target`, its container.
+ * - An external operator, which is a real process, has `write.operator`.
+ * - A spawned actor, which is a statechart of the user, has `write.invocation`.
+ * - A simulated controller has none of these.
+ *
+ * The script is the user's test function. The look-ahead is the simulated time for which a run goes on after the
+ * script.
+ */
 
 import { groupBy, uniqueBy } from '#actor-model/base/collections'
 import { type Address, getAddressHost } from '#actor-model/contract'
@@ -72,6 +92,106 @@ interface Occurrence {
   readonly duration: number
 }
 
+/** Lists the faults of the systematic search, by kind and then in the order of the writes. */
+export function listFaults(observer: WriteObserver, options: FaultPointOptions): Fault[] {
+  const { kinds, durationMs: duration, first, isStableName = () => true } = options
+  const generatedNames = new Set(observer.apiWrites.flatMap(getGeneratedName))
+  const isNameOfEveryRun = (name: string): boolean => !generatedNames.has(name) && isStableName(name)
+  const toPoint = (write: Write, requests: readonly Write[]): Occurrence => {
+    const { controller, operator } = write
+    const { name, ...unnamed } = toRequestFilter(write.request)
+    // A simulated run is deterministic up to the fault, so even generated names can be used in its trigger.
+    const isNamed = name !== undefined && (operator === undefined || isNameOfEveryRun(name))
+    const request = { ...unnamed, ...(isNamed && { name }), ...(operator && { user: operator.user }) }
+    const earlier = requests.slice(0, requests.indexOf(write) + 1).filter((other) => other.controller === controller)
+    return { observer, write, duration, start: { controller, request, nth: countMatches(request, earlier) } }
+  }
+  const { writes, reads, late } = observer
+  const inScript = {
+    points: writes.map((write) => toPoint(write, writes)),
+    readPoints: listFirstReads(observer).map((read) => toPoint(read, reads)),
+  }
+  const inLookAhead = {
+    points: selectNewSites(late.writes, writes).map((write) => toPoint(write, [...writes, ...late.writes])),
+    readPoints: selectNewSites(listFirstReads(late), reads).map((read) => toPoint(read, [...reads, ...late.reads])),
+  }
+  const listPoints = (kind: SystematicFaultKind, { points, readPoints }: typeof inScript): readonly Occurrence[] => {
+    if (kind === 'crash') return points
+    if (kind === 'disconnect') return [...points, ...readPoints].sort((a, b) => a.write.atMs - b.write.atMs)
+    if (!CALL_FAULT_KINDS.includes(kind)) return points.filter(({ write }) => !isOutgoingRequest(write))
+    const faultedReads = readPoints.filter(({ write }) => kind === 'fail-request' || write.target !== undefined)
+    return [...points, ...faultedReads].sort((a, b) => a.write.atMs - b.write.atMs)
+  }
+  const listFaultsOfKind = (kind: SystematicFaultKind): FiredFault[] => {
+    const points = [...listPoints(kind, inScript), ...(LOOK_AHEAD_KINDS.has(kind) ? listPoints(kind, inLookAhead) : [])]
+    const atRequests = points.flatMap((point) =>
+      FAULT_BUILDERS_BY_KIND[kind](point).map((fault) => ({ fault, atMs: point.write.atMs })),
+    )
+    return [...atRequests, ...listFaultsAtTimersAndScript(observer, kind)]
+  }
+  return kinds
+    .flatMap(listFaultsOfKind)
+    .filter((second) => first === undefined || isUsefulFaultPair(first, second))
+    .map(({ fault }) => fault)
+}
+
+/** The calls that probably come from one place in the user's code, and the faults to try at the first of them. */
+export interface FaultSite extends Omit<CallClass, 'site'> {
+  readonly key: string
+  readonly faults: readonly Fault[]
+  /** Only a site of a spawned actor has this: for each fault, the round in which it is tried, counted from 0. */
+  readonly ranks?: readonly number[]
+}
+
+/** Lists the sites of the calls, of the responses and of the timers, and then the writes of the script that get a downtime. */
+export function listSites(observer: WriteObserver): FaultSite[] {
+  const { writes, reads, responses } = observer
+  const all = [...writes, ...reads, ...responses]
+  const firstCalls = uniqueBy([...writes, ...listFirstReads(observer), ...responses], getSiteKey)
+  // Of the calls that an actor makes in one burst, only the first gets the faults that start after the response.
+  const firstCallsOfBursts = uniqueBy(firstCalls.filter(isFromActor), (write) => nameMomentAfterCall(observer, write))
+  const calls = firstCalls.map((write): FaultSite => {
+    const { controller } = write
+    const request = toSiteFilter(write.request)
+    const earlier = all.slice(0, all.indexOf(write) + 1).filter((other) => other.controller === controller)
+    const start = { controller, request, nth: countMatches(request, earlier) }
+    const list = responses.includes(write) ? listFaultsAtResponse : listFaultsAtCall
+    const { isRead, isAuxiliary } = classifyRequest(write.request)
+    const site = { key: getSiteKey(write), isRead, isAuxiliary }
+    const point = { observer, write, start, duration: STALE_CACHE_MS }
+    if (!isFromActor(write)) return { ...site, faults: list(point) }
+    const faults = listFaultsAtActorCall(point, firstCallsOfBursts.includes(write))
+    return { ...site, faults, ranks: faults.map((fault) => rankActorFault(observer, write, fault)) }
+  })
+  // A restart postpones a long wait the most, so a delay that varies is tried at its first long firing.
+  const longestFirst = observer.timers.toSorted((a, b) => b.magnitude - a.magnitude)
+  const timers = uniqueBy(longestFirst, ({ site }) => site).map(
+    (timer): FaultSite => ({
+      key: timer.site,
+      isRead: false,
+      isAuxiliary: false,
+      faults: [createTimerCrash(timer)],
+      ranks: [0],
+    }),
+  )
+  const downtimes = listDowntimes(observer).map(({ fault }): FaultSite => {
+    const { verb, resource, subresource, process = '' } = fault as Fault<'downtime'>
+    const { system } = observer.cluster
+    const stopped = isSpawnedActor(system, process) ? ` without ${nameInvocation(system, process)}` : ''
+    const key = `script ${verb} ${resource}/${subresource}${stopped}`
+    return { key, isRead: false, isAuxiliary: false, faults: [fault] }
+  })
+  return [...calls, ...timers, ...downtimes]
+}
+
+/** Lists the faults of a kind that start at a timer of a spawned actor, or at a write of the script. */
+function listFaultsAtTimersAndScript(observer: WriteObserver, kind: SystematicFaultKind): readonly FiredFault[] {
+  if (kind === 'crash') return observer.timers.map((timer) => ({ fault: createTimerCrash(timer), atMs: timer.atMs }))
+  if (kind === 'hold-request') return listScriptHoldFaults(observer)
+  if (kind === 'downtime') return listDowntimes(observer)
+  return []
+}
+
 /** Maps the faults that are injected into an external operator to the systematic kinds that they implement. */
 const SYSTEMATIC_KIND_BY_OPERATOR_FAULT: Readonly<Record<string, SystematicFaultKind>> = {
   'crash-client': 'crash',
@@ -81,6 +201,7 @@ const SYSTEMATIC_KIND_BY_OPERATOR_FAULT: Readonly<Record<string, SystematicFault
 }
 export const getSystematicKind = ({ kind }: Fault): string => SYSTEMATIC_KIND_BY_OPERATOR_FAULT[kind] ?? kind
 
+/** For each kind, the faults that can start at one request. A `downtime` starts at a write of the script instead. */
 const FAULT_BUILDERS_BY_KIND: Readonly<Record<SystematicFaultKind, (point: Occurrence) => readonly Fault[]>> = {
   crash: listCrashes,
   'lose-response': listLostResponses,
@@ -122,98 +243,6 @@ const getSiteKey = ({ controller, invocation = controller, request }: Write): st
 function selectNewSites(calls: readonly Write[], earlier: readonly Write[]): Write[] {
   const known = new Set(earlier.map(getSiteKey))
   return uniqueBy(calls, getSiteKey).filter((call) => !known.has(getSiteKey(call)))
-}
-
-/** Lists the faults by kind, and then in the order of the writes. */
-export function listFaults(observer: WriteObserver, options: FaultPointOptions): Fault[] {
-  const { kinds, durationMs: duration, first, isStableName = () => true } = options
-  const generatedNames = new Set(observer.apiWrites.flatMap(getGeneratedName))
-  const toPoint = (write: Write, requests: readonly Write[]): Occurrence => {
-    const { controller, operator } = write
-    const { name, ...unnamed } = toRequestFilter(write.request)
-    // A simulated run is deterministic up to the fault, so even generated names can be used in its trigger.
-    const isNamed = name !== undefined && (operator === undefined || (!generatedNames.has(name) && isStableName(name)))
-    const request = { ...unnamed, ...(isNamed && { name }), ...(operator && { user: operator.user }) }
-    const earlier = requests.slice(0, requests.indexOf(write) + 1).filter((other) => other.controller === controller)
-    return { observer, write, duration, start: { controller, request, nth: countMatches(request, earlier) } }
-  }
-  const { writes, reads, late } = observer
-  const inScript = {
-    points: writes.map((write) => toPoint(write, writes)),
-    readPoints: listFirstReads(observer).map((read) => toPoint(read, reads)),
-  }
-  const inLookAhead = {
-    points: selectNewSites(late.writes, writes).map((write) => toPoint(write, [...writes, ...late.writes])),
-    readPoints: selectNewSites(listFirstReads(late), reads).map((read) => toPoint(read, [...reads, ...late.reads])),
-  }
-  const listPoints = (kind: SystematicFaultKind, { points, readPoints }: typeof inScript): readonly Occurrence[] => {
-    if (kind === 'crash') return points
-    if (kind === 'disconnect') return [...points, ...readPoints].sort((a, b) => a.write.atMs - b.write.atMs)
-    if (!CALL_FAULT_KINDS.includes(kind)) return points.filter(({ write }) => !isOutgoingRequest(write))
-    const faultedReads = readPoints.filter(({ write }) => kind === 'fail-request' || write.target !== undefined)
-    return [...points, ...faultedReads].sort((a, b) => a.write.atMs - b.write.atMs)
-  }
-  return kinds
-    .flatMap((kind) => [
-      ...[...listPoints(kind, inScript), ...(LOOK_AHEAD_KINDS.has(kind) ? listPoints(kind, inLookAhead) : [])].flatMap(
-        (point) => FAULT_BUILDERS_BY_KIND[kind](point).map((fault) => ({ fault, atMs: point.write.atMs })),
-      ),
-      ...(kind === 'crash'
-        ? observer.timers.map((timer) => ({ fault: createTimerCrash(timer), atMs: timer.atMs }))
-        : []),
-      ...(kind === 'hold-request' ? listScriptHoldFaults(observer) : []),
-      ...(kind === 'downtime' ? listDowntimes(observer) : []),
-    ])
-    .filter((second) => first === undefined || isUsefulFaultPair(first, second))
-    .map(({ fault }) => fault)
-}
-
-/** The calls that probably come from one place in the user's code, and the faults to try at the first of them. */
-export interface FaultSite extends Omit<CallClass, 'site'> {
-  readonly key: string
-  readonly faults: readonly Fault[]
-  /** Only a site of a spawned actor has this: for each fault, the round in which it is tried, counted from 0. */
-  readonly ranks?: readonly number[]
-}
-
-/** Lists the sites of the calls, of the responses and of the timers, and then the writes of the script that get a downtime. */
-export function listSites(observer: WriteObserver): FaultSite[] {
-  const { writes, reads, responses } = observer
-  const all = [...writes, ...reads, ...responses]
-  const firstCalls = uniqueBy([...writes, ...listFirstReads(observer), ...responses], getSiteKey)
-  const callsBeforeRest = uniqueBy(firstCalls.filter(isFromActor), (write) => nameMomentAfterCall(observer, write))
-  const calls = firstCalls.map((write): FaultSite => {
-    const { controller } = write
-    const request = toSiteFilter(write.request)
-    const earlier = all.slice(0, all.indexOf(write) + 1).filter((other) => other.controller === controller)
-    const start = { controller, request, nth: countMatches(request, earlier) }
-    const list = responses.includes(write) ? listFaultsAtResponse : listFaultsAtCall
-    const { isRead, isAuxiliary } = classifyRequest(write.request)
-    const site = { key: getSiteKey(write), isRead, isAuxiliary }
-    const point = { observer, write, start, duration: STALE_CACHE_MS }
-    if (!isFromActor(write)) return { ...site, faults: list(point) }
-    const faults = listFaultsAtActorCall(point, callsBeforeRest.includes(write))
-    return { ...site, faults, ranks: faults.map((fault) => rankActorFault(observer, write, fault)) }
-  })
-  // A restart postpones a long wait the most, so a delay that varies is tried at its first long firing.
-  const longestFirst = observer.timers.toSorted((a, b) => b.magnitude - a.magnitude)
-  const timers = uniqueBy(longestFirst, ({ site }) => site).map(
-    (timer): FaultSite => ({
-      key: timer.site,
-      isRead: false,
-      isAuxiliary: false,
-      faults: [createTimerCrash(timer)],
-      ranks: [0],
-    }),
-  )
-  const downtimes = listDowntimes(observer).map(({ fault }): FaultSite => {
-    const { verb, resource, subresource, process = '' } = fault as Fault<'downtime'>
-    const { system } = observer.cluster
-    const stopped = isSpawnedActor(system, process) ? ` without ${nameInvocation(system, process)}` : ''
-    const key = `script ${verb} ${resource}/${subresource}${stopped}`
-    return { key, isRead: false, isAuxiliary: false, faults: [fault] }
-  })
-  return [...calls, ...timers, ...downtimes]
 }
 
 const isFromActor = ({ invocation }: Write): boolean => invocation !== undefined
@@ -262,6 +291,7 @@ function toSiteFilter(request: ServedRequest): RequestFilter {
   return isExternalRequest(request) ? filter : { ...filter, user: toUserFilter(request.user) }
 }
 
+/** Lists the faults that the default search tries at the first call of a site. */
 function listFaultsAtCall(point: Occurrence): Fault[] {
   const { write, start } = point
   const { process, target } = write
@@ -306,6 +336,7 @@ function createOutage(start: RequestTrigger): Fault {
   return { ...outage, user, status: CALL_FAILURE_CODE }
 }
 
+/** Returns the observed request at which a trigger starts its fault. */
 export const findTriggeringWrite = (
   { writes, reads }: WriteObserver,
   trigger: RequestTrigger | undefined,
@@ -329,7 +360,8 @@ function listLostResponses({ write, start }: Occurrence): readonly Fault[] {
 
 function listRequestFailures({ write, start }: Occurrence): readonly Fault[] {
   const { request, target } = write
-  if (!isExternalRequest(request) && request.resource === LEASES && !isFromActor(write)) return []
+  const isLeaseRequest = !isExternalRequest(request) && request.resource === LEASES
+  if (isLeaseRequest && !isFromActor(write)) return []
   // A controller retries forever, whereas a correct program may give up after a few attempts.
   if (target !== undefined)
     return [{ kind: 'fail-request', status: CALL_FAILURE_CODE, ...toSingleRequestFaultFields(start) }]
@@ -384,6 +416,7 @@ function toScriptTrigger(write: ObservedWrite<ApiRequest>, scriptWrites: readonl
 
 const isOutgoingRequest = (write: Write): boolean => write.target !== undefined && isExternalRequest(write.request)
 
+/** Returns the fields of a fault that affects only the request which starts it. */
 const toSingleRequestFaultFields = (start: RequestTrigger) => ({ ...start.request, times: 1, start })
 
 const countMatches = (filter: RequestFilter, writes: readonly ObservedWrite[]): number =>
@@ -419,13 +452,15 @@ function listCacheFaults(
     .map((resource) => ({ kind: operatorKind, user, resource, duration, start }))
 }
 
-/** Lists the API writes that happen while a fault injected at this point would be active. */
+/** Whether a fault that is injected at this point would be active at `atMs`. */
 const isDuringFault = ({ write, duration }: Occurrence, atMs: number): boolean =>
   atMs >= write.atMs && atMs <= write.atMs + duration
 
+/** Lists the API writes that happen while a fault injected at this point would be active. */
 const listWritesDuringFault = (point: Occurrence): readonly ObservedWrite<ApiRequest>[] =>
   point.observer.apiWrites.filter(({ atMs }) => isDuringFault(point, atMs))
 
+/** Lists the reflectors, which fill informers' caches, that serve the writer and receive a change during the fault. */
 function listActiveReflectors({ observer, write, duration }: Occurrence): readonly Address[] {
   const { process, controller, atMs } = write
   const subscriber = `${controller}-controller/${getAddressHost(process)}`
@@ -514,7 +549,9 @@ function listConcurrentWrites({ observer, write, start }: Occurrence): readonly 
   const name = getObjectName(next.request)
   if (!name || hasVersionPrecondition(next.request)) return []
   const exists = findStoredVersion(observer.cluster, write.store, { resource, namespace, name }) !== undefined
-  if (exists === (verb === 'create' && !subresource)) return []
+  const createsObject = verb === 'create' && !subresource
+  const canSucceed = createsObject ? !exists : exists
+  if (!canSucceed) return []
   const action = { verb, resource, subresource, namespace, name, apiVersion, patchType, body, options }
   return [
     { kind: 'concurrent-write', ...toSingleRequestFaultFields(start), action: JSON.parse(JSON.stringify(action)) },
@@ -525,7 +562,8 @@ function listConcurrentWrites({ observer, write, start }: Occurrence): readonly 
 function getStaleCacheName(fault: Fault): string {
   if (fault.kind === 'hold-watch' || fault.kind === 'drop-watch') return `watch ${fault.resource}`
   if (fault.kind === 'stale-client-restart') return 'lists'
-  return 'address' in fault ? fault.address : 'apiserver' in fault ? fault.apiserver : ''
+  if ('address' in fault) return fault.address
+  return 'apiserver' in fault ? fault.apiserver : ''
 }
 
 /**
@@ -539,7 +577,11 @@ function isUsefulFaultPair(first: FiredFault, second: FiredFault): boolean {
   // A delayed write is recorded when it is released, so its time does not identify it.
   const isSameWrite = JSON.stringify(getAnyTrigger(first.fault)) === JSON.stringify(getAnyTrigger(second.fault))
   const isLater = second.atMs > first.atMs && !isSameWrite
-  const [a, b] = [getStaleCacheName(first.fault), getStaleCacheName(second.fault)]
-  if (a !== b) return isLater || a < b
-  return a === '' ? isLater : second.atMs > first.atMs + toMilliseconds(first.fault.duration ?? 0)
+  const firstCache = getStaleCacheName(first.fault)
+  const secondCache = getStaleCacheName(second.fault)
+  // Two faults at one write would be listed in both orders. Comparing the names keeps one of them.
+  if (firstCache !== secondCache) return isLater || firstCache < secondCache
+  if (firstCache === '') return isLater
+  // Both faults make the same cache stale, so the second adds something only once the first has ended.
+  return second.atMs > first.atMs + toMilliseconds(first.fault.duration ?? 0)
 }

@@ -1,4 +1,14 @@
-/** Observes the API requests, external calls and programs' outgoing requests of a run. */
+/**
+ * Records who sends which request during a run, so that fault-points.ts can aim the faults of later runs at them.
+ *
+ * For example, with `new WriteObserver(cluster, ['replicaset'])`, a test script runs `kubectl scale` on a Deployment.
+ * The script's write is added to `scriptWrites`, and the pods that the ReplicaSet controller creates to `writes`,
+ * because that controller is under test. `apiWrites` gets both, and also the writes of the Deployment controller, the
+ * scheduler and the kubelets. Events, heartbeats and leader election are left out: see `isBookkeeping`.
+ *
+ * A "write" is also a call of an external system, or an outgoing request of a Node.js program. The observer reads the
+ * trace of the actor system, which has a record for each event that an actor handles. Start with `recordStep`.
+ */
 
 import type { Address } from '#actor-model/contract'
 import { findResourceByName } from '#api/schema/schema'
@@ -111,6 +121,7 @@ interface InformerActivity {
   readonly changeTimesMs: number[]
 }
 
+/** Observes a cluster from its construction until `stop` or `unsubscribe`. Its public lists are the result. */
 export class WriteObserver {
   readonly cluster: Cluster
   /** The writes of the controllers under test. */
@@ -175,24 +186,9 @@ export class WriteObserver {
       this.recordRequest({ event: item.event, from: client, at: cluster.now }, item.number)
       this.recordResponses({ effects })
     })
-    this.stopObserving = cluster.system.observers.trace.subscribe((record, snapshots) => {
-      const { process, after, call = 0 } = snapshots
-      const { machine, event } = record
-      if (snapshots.delivery?.kind === 'timer') this.recordTimer(record, snapshots)
-      const isApiRequest = event.type === 'api.request' && API_ENDPOINTS.has(machine)
-      if (this.stoppedAtMs !== undefined) return isApiRequest ? this.recordLateRequest(record) : undefined
-      if (isApiRequest || isExternalRequest(event)) this.recordRequest(record, call)
-      if (machine === 'node-process' || machine === 'network-client') this.recordProgramMessages(record)
-      if (event.type === ACTOR_START_EVENT && getRole(record.to) === 'kubectl')
-        this.commandStartsMs.set(record.to, record.at)
-      if (this.unanswered.size > 0) this.recordResponses(record)
-      if (machine !== 'reflector' || event.type !== 'watch.events' || after === undefined) return
-      if ((event as WatchEvents).changes.length === 0) return
-      const { subscribers, resource } = after.context as ReflectorInput
-      if (!this.informers.has(record.to))
-        this.informers.set(record.to, { process, subscribers, resource, changeTimesMs: [] })
-      this.informers.get(record.to)?.changeTimesMs.push(record.at)
-    })
+    this.stopObserving = cluster.system.observers.trace.subscribe((record, snapshots) =>
+      this.recordStep(record, snapshots),
+    )
   }
 
   /**
@@ -227,13 +223,85 @@ export class WriteObserver {
     return [...kinds, ...(options.externalSystems.length > 0 ? [EXTERNAL_SYSTEM_KIND] : [])].sort()
   }
 
+  /** Is called after each step of an actor. `record.to` is that actor, and `record.machine` is its kind. */
+  private recordStep(record: TraceRecord, snapshots: ActorStepSnapshots): void {
+    const { call = 0 } = snapshots
+    const { machine, event } = record
+    if (snapshots.delivery?.kind === 'timer') this.recordTimer(record, snapshots)
+    const isApiRequest = event.type === 'api.request' && API_ENDPOINTS.has(machine)
+    if (this.stoppedAtMs !== undefined) {
+      if (isApiRequest) this.recordLateRequest(record)
+      return
+    }
+    if (isApiRequest || isExternalRequest(event)) this.recordRequest(record, call)
+    if (machine === 'node-process' || machine === 'network-client') this.recordProgramMessages(record)
+    const isCommandStart = event.type === ACTOR_START_EVENT && getRole(record.to) === 'kubectl'
+    if (isCommandStart) this.commandStartsMs.set(record.to, record.at)
+    if (this.unanswered.size > 0) this.recordResponses(record)
+    if (machine === 'reflector' && event.type === 'watch.events') this.recordInformerChange(record, snapshots)
+  }
+
+  /**
+   * Adds a request to the lists to which it belongs.
+   *
+   * @param call The number by which `recordResponses` recognizes the response.
+   */
+  private recordRequest(
+    { event, from: client, at: atMs }: Pick<TraceRecord, 'event' | 'from' | 'at'>,
+    call: number,
+  ): void {
+    const request = event as ServedRequest
+    if (!isExternalRequest(request) && isBookkeeping(request)) return
+    const process = this.cluster.system.incarnation(client)?.process
+    const role = getRole(process ?? client)
+    // A request from the load balancer has been seen on its way there, and one from an API server is its own.
+    const isFromEndpoint = API_ENDPOINTS.has(role)
+    if (!isExternalRequest(request) && !MUTATING_VERBS.has(request.verb)) {
+      const sender = isFromEndpoint ? undefined : this.identifySender(client, request, atMs)
+      if (this.isUnderTest(sender)) this.reads.push(this.addContext({ request, client, atMs, ...sender }))
+      const isScriptGet = !isFromEndpoint && request.verb === 'get' && request.user.name === ADMIN_USER.name
+      if (!isScriptGet) return
+      const get = { request, client, atMs, controller: undefined }
+      this.lastScriptGets.set(client, get)
+      this.unanswered.set(call, get)
+      return
+    }
+    if (role !== 'kube-apiserver') this.lastWriteAtMs = atMs
+    // If a fault resets the connection to the load balancer, only the API server has a response.
+    const forwarded = role === 'load-balancer' ? this.byRequest.get(request) : undefined
+    if (forwarded !== undefined) this.unanswered.set(call, forwarded)
+    if (isFromEndpoint) return
+    const sender = this.identifySender(client, request, atMs)
+    const observed = { request, client, controller: sender?.controller, atMs }
+    const chosen = this.isUnderTest(sender) ? this.addContext({ ...observed, ...sender }) : undefined
+    if (chosen !== undefined) this.writes.push(chosen)
+    const write = chosen ?? observed
+    if (sender !== undefined) this.addWriter(sender)
+    if (!isApiWrite(write)) return
+    this.lastScriptGets.delete(client)
+    this.apiWrites.push(write)
+    this.unanswered.set(call, write)
+    this.byRequest.set(request, write)
+    const isScriptWrite = sender === undefined && write.request.user.name === ADMIN_USER.name
+    if (!isScriptWrite) return
+    write.runningActors = listSpawnedActors(this.cluster.system, 'active')
+    this.scriptWrites.push(write)
+  }
+
+  private recordInformerChange({ to, event, at }: TraceRecord, { process, after }: ActorStepSnapshots): void {
+    if (after === undefined || (event as WatchEvents).changes.length === 0) return
+    const { subscribers, resource } = after.context as ReflectorInput
+    if (!this.informers.has(to)) this.informers.set(to, { process, subscribers, resource, changeTimesMs: [] })
+    this.informers.get(to)?.changeTimesMs.push(at)
+  }
+
   private recordTimer({ to, event, at: atMs }: TraceRecord, snapshots: ActorStepSnapshots): void {
     const { before, process = '', ordinaryTimer } = snapshots
     const name = findTimerName(before, event)
     if (name === undefined) return
     const { system } = this.cluster
     const sender = { process, controller: process, isSpawned: true, isStandIn: isStandInActor(system, process) }
-    if (!this.isChosen(sender)) return
+    if (!this.isUnderTest(sender)) return
     const nth = (this.firingCounts.get(`${process} ${name}`) ?? 0) + 1
     this.firingCounts.set(`${process} ${name}`, nth)
     const site = `${nameInvocation(system, to)} ${name}`
@@ -254,7 +322,7 @@ export class WriteObserver {
     if (sender === undefined) return
     const isWrite = MUTATING_VERBS.has(request.verb)
     if (isWrite) this.addWriter(sender)
-    if (!this.isChosen(sender)) return
+    if (!this.isUnderTest(sender)) return
     const observed = this.addContext({ request, client, atMs, ...sender })
     if (isWrite) this.late.writes.push(observed)
     else this.late.reads.push(observed)
@@ -267,47 +335,9 @@ export class WriteObserver {
       if (event !== undefined) this.recordRequest({ event, from, at }, 0)
       const request = findProgramResponse(this.cluster, from, effect.event)
       const sender = request && findSender(this.cluster, from, request)
-      if (request && this.isChosen(sender))
+      if (request && this.isUnderTest(sender))
         this.responses.push(this.addContext({ request, client: from, atMs: at, ...sender }))
     }
-  }
-
-  private recordRequest(
-    { event, from: client, at: atMs }: Pick<TraceRecord, 'event' | 'from' | 'at'>,
-    call: number,
-  ): void {
-    const request = event as ServedRequest
-    if (!isExternalRequest(request) && isBookkeeping(request)) return
-    const process = this.cluster.system.incarnation(client)?.process
-    const role = getRole(process ?? client)
-    if (!isExternalRequest(request) && !MUTATING_VERBS.has(request.verb)) {
-      const sender = API_ENDPOINTS.has(role) ? undefined : this.identifySender(client, request, atMs)
-      if (this.isChosen(sender)) this.reads.push(this.addContext({ request, client, atMs, ...sender }))
-      if (API_ENDPOINTS.has(role) || request.verb !== 'get' || request.user.name !== ADMIN_USER.name) return
-      const get = { request, client, atMs, controller: undefined }
-      this.lastScriptGets.set(client, get)
-      this.unanswered.set(call, get)
-      return
-    }
-    if (role !== 'kube-apiserver') this.lastWriteAtMs = atMs
-    // If a fault resets the connection to the load balancer, only the API server has a response.
-    const forwarded = role === 'load-balancer' ? this.byRequest.get(request) : undefined
-    if (forwarded !== undefined) this.unanswered.set(call, forwarded)
-    if (API_ENDPOINTS.has(role)) return
-    const sender = this.identifySender(client, request, atMs)
-    const observed = { request, client, controller: sender?.controller, atMs }
-    const chosen = this.isChosen(sender) ? this.addContext({ ...observed, ...sender }) : undefined
-    if (chosen !== undefined) this.writes.push(chosen)
-    const write = chosen ?? observed
-    if (sender !== undefined) this.addWriter(sender)
-    if (!isApiWrite(write)) return
-    this.lastScriptGets.delete(client)
-    this.apiWrites.push(write)
-    this.unanswered.set(call, write)
-    this.byRequest.set(request, write)
-    if (sender !== undefined || write.request.user.name !== ADMIN_USER.name) return
-    write.runningActors = listSpawnedActors(this.cluster.system, 'active')
-    this.scriptWrites.push(write)
   }
 
   private addWriter(sender: RequestSender): void {
@@ -321,7 +351,7 @@ export class WriteObserver {
     return this.controllers.filter((name) => selectsSender(this.cluster, name, sender))
   }
 
-  private isChosen(sender: RequestSender | undefined): sender is RequestSender {
+  private isUnderTest(sender: RequestSender | undefined): sender is RequestSender {
     if (sender === undefined) return false
     const { controller, target, isStandIn, isSpawned } = sender
     if (this.controllers === undefined) return !isStandIn && !isSpawned
@@ -330,6 +360,7 @@ export class WriteObserver {
     return this.cluster.options.controllers.some(({ descriptor }) => descriptor.name === controller)
   }
 
+  /** Adds what the faults at this request need to know of the present moment, which is gone when the run has ended. */
   private addContext<W extends ObservedWrite & RequestSender>(observed: W): W & Write {
     const { cluster, operatorUser: user } = this
     const { system, options } = cluster
