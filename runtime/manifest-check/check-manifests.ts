@@ -1,4 +1,14 @@
-/** Deploys manifests once, and runs each experiment on a fork (a copy) of the cluster. */
+/**
+ * The entry point of the manifest check (`orrery check`), which tests manifests without a test script.
+ *
+ * It deploys the manifests once, and runs each experiment on a fork (a copy) of that cluster. For example, the
+ * experiment `drain` drains a node while requests are sent, and finds that a Deployment whose replicas all run there
+ * goes down.
+ *
+ * The constructor of `ManifestCheck` deploys in three stages: `readInput`, `prepareEnvironment` and `deployVersions`.
+ * coordinate.ts then calls its `plan`, `run` and `explain`, and builds the report. The *input* is the manifests that
+ * are being checked, and the *base* is their previous version, if the user gave one.
+ */
 
 import * as v from 'valibot'
 import { checkArguments } from '#actor-model/options/arguments'
@@ -76,6 +86,28 @@ export interface CheckManifestsOptions extends CheckSettings, Omit<ApplyOptions,
   readonly base?: Manifests | undefined
 }
 
+/**
+ * Deploys manifests, sends requests to every Service, and reports what breaks in rollouts, drains, node losses and the
+ * other experiments of `orrery check`. It runs synchronously, on one thread. The verdict is inconclusive if no workload
+ * was tested, or if an experiment named in `experiments` could not be carried out, unless `allowUntested` is set.
+ *
+ * @throws {InvalidManifestError} When a manifest is malformed, or there is none.
+ * @throws {KubectlError} When the API server rejects an object.
+ * @throws {InvalidOptionsError} When an option is unknown or invalid.
+ * @example
+ * const { ok, findings } = checkManifests(await loadManifests('k8s/'), { experiments: ['rollout', 'drain'] })
+ */
+export function checkManifests(manifests: Manifests, options: CheckManifestsOptions = {}): ManifestCheckReport {
+  checkArguments('checkManifests(manifests, options)', arguments, [v.unknown(), optionsObjectSchema])
+  const check = new ManifestCheck(manifests, options)
+  const batch = createLocalBatch<CheckHandlers<ExperimentResult>>({
+    plan: toTaskFunction((version) => check.plan(version)),
+    run: toTaskFunction(({ job, version }) => check.run(job, version)),
+    explain: toTaskFunction((job) => check.explain(job, job.result)),
+  })
+  return runTaskSync(coordinateCheck(batch, check.settings)).report
+}
+
 /** What only the CLI knows about a change, because it loads and renders both versions. */
 interface LoadedChange extends Pick<BaseInput, 'needs'> {
   /** Why the base could not be loaded. It takes the place of `base`. */
@@ -120,6 +152,7 @@ export class ManifestCheck {
     const change = deployed?.change ?? this.deployed.change
     const skipped = change?.unaffected ?? []
     const all = deployed === undefined ? [] : planExperiments(deployed, listSelectedExperiments(this.settings))
+    // In a check of a change, the experiments that concern only workloads which it does not affect are left out.
     const skipsTeardown = affectsNoWorkload(deployed?.change ? deployed : this.deployed)
     const omitted = all.filter((job) =>
       job.experiment === 'teardown' ? skipsTeardown : deployed && actsOnlyOn(deployed, job, skipped),
@@ -140,17 +173,14 @@ export class ManifestCheck {
     const settled = listSettledWhatIfs(deployed, job.experiment).filter(({ object }) => run.affected.includes(object))
     // After a call that is not simulated, the run is inconclusive, and neither finds nor clears anything.
     const isTrusted = listUnsupportedCalls(result).length === 0
+    const isPlainDeployment = job.experiment === 'deploy' && !job.variant
+    const clusterNotes = isPlainDeployment ? [...this.absentNodes.measurements, ...listScaleDownNotes(cluster)] : []
     return {
       job,
       violations: isTrusted ? violations.map((violation) => addSourceLocation(deployed.manifests, violation)) : [],
       harms,
       risks,
-      measurements: [
-        ...measurements,
-        ...(job.experiment === 'deploy' && !job.variant
-          ? [...this.absentNodes.measurements, ...listScaleDownNotes(cluster)]
-          : []),
-      ],
+      measurements: [...measurements, ...clusterNotes],
       untested,
       workloads: run.affected.filter((id) => isTrusted && !untested.some(({ object }) => object === id)),
       series: run.monitor.series,
@@ -188,6 +218,10 @@ export class ManifestCheck {
     })
   }
 
+  /**
+   * Returns the base, the input, or the input with suggested patches, which is deployed on first use. Returns undefined
+   * if that version could not be deployed.
+   */
   private findDeployedVersion({ base, patches, fromInput }: InputVersion): DeployedApplication | undefined {
     if (base) return this.deployed.change?.base
     if (patches === undefined) return this.deployed
@@ -221,6 +255,7 @@ function readInput(
   { cluster, file, namespace, base }: { [Key in keyof CheckManifestsOptions]: CheckManifestsOptions[Key] | undefined },
   loaded: LoadedChange,
 ): CheckInput {
+  // This cluster is never booted. It only supplies the schemas and the resolved options.
   const parser = createCluster({ ...cluster, ready: false })
   const installed = readApplication(manifests, parser, { file, namespace })
   const upgraded = loaded.upgraded ? readApplication(loaded.upgraded, parser, { file, namespace }) : undefined
@@ -337,6 +372,9 @@ function tryToDeploy(
   }
 }
 
+/**
+ * Deploys the base. One that cannot be installed is no error of the input, so its problems are returned, not thrown.
+ */
 function deployBase(deploy: DeployedApplication['redeploy'], { manifests, problems }: BaseInput): DeploymentAttempt {
   const result = problems.length > 0 ? { problems } : tryToDeploy(deploy, manifests)
   const { error, facts = [] } = result.deployed ?? {}
@@ -347,6 +385,7 @@ function deployBase(deploy: DeployedApplication['redeploy'], { manifests, proble
   return failures.length > 0 ? { problems: failures } : result
 }
 
+/** Compares the deployed input with the base. `manifests` is the input as an upgrade applies it. */
 function describeChange(
   target: DeployedApplication,
   manifests: readonly LocatedManifest[],
@@ -396,26 +435,4 @@ function deployWithPatches(
   const upgraded = applyPatches(cluster, change.manifests, patches)
   const base = { deployed: change.base, problems: change.problems }
   return upgraded && { ...deployed, change: describeChange(deployed, upgraded, base) }
-}
-
-/**
- * Deploys manifests, sends requests to every Service, and reports what breaks in rollouts, drains, node losses and the
- * other experiments of `orrery check`. It runs synchronously, on one thread. The verdict is inconclusive if no workload
- * was tested, or if an experiment named in `experiments` could not be carried out, unless `allowUntested` is set.
- *
- * @throws {InvalidManifestError} When a manifest is malformed, or there is none.
- * @throws {KubectlError} When the API server rejects an object.
- * @throws {InvalidOptionsError} When an option is unknown or invalid.
- * @example
- * const { ok, findings } = checkManifests(await loadManifests('k8s/'), { experiments: ['rollout', 'drain'] })
- */
-export function checkManifests(manifests: Manifests, options: CheckManifestsOptions = {}): ManifestCheckReport {
-  checkArguments('checkManifests(manifests, options)', arguments, [v.unknown(), optionsObjectSchema])
-  const check = new ManifestCheck(manifests, options)
-  const batch = createLocalBatch<CheckHandlers<ExperimentResult>>({
-    plan: toTaskFunction((version) => check.plan(version)),
-    run: toTaskFunction(({ job, version }) => check.run(job, version)),
-    explain: toTaskFunction((job) => check.explain(job, job.result)),
-  })
-  return runTaskSync(coordinateCheck(batch, check.settings)).report
 }

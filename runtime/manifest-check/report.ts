@@ -1,4 +1,16 @@
-/** Merges the results of independent jobs. The report depends only on the results, not on where they were computed. */
+/**
+ * Builds the report of a manifest check from the results of its jobs, each of which is one run of an experiment. The
+ * report depends only on the results, not on where they were computed.
+ *
+ * A *violation* is a problem that one run has seen, and an *occurrence* is a violation together with its run. A
+ * *finding* stands for all occurrences with the same cause. For example, if `drain` and `node-loss` both find that the
+ * replicas of `web` share a node, the report has one finding, which lists both experiments.
+ *
+ * The *base* is the previous version of the manifests. With a base, a finding is `new` or `existing`, and by default
+ * only a new one fails the check. A *gap* is something that was not tested, and makes the verdict inconclusive.
+ *
+ * Start with `buildManifestReport`. `judgeCheck` decides the verdict.
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import { findSimilarName } from '#actor-model/base/nearest'
@@ -42,6 +54,171 @@ import type {
   Violation,
 } from './types.ts'
 
+/** A verified patch, or only advice if the patch cannot be released safely. */
+export type Remedy = Pick<Finding, 'fix' | 'patch'>
+
+export interface ReportOptions {
+  readonly base?: BaseResults | undefined
+  readonly changes?: readonly PlannedChange[] | undefined
+  /** The results of trying the patches, by `getCauseKey`. */
+  readonly remedies?: ReadonlyMap<string, Remedy>
+  /** False if planned runs are missing. Default true. */
+  readonly complete?: boolean
+  /** Makes the check inconclusive if any applicable experiment skips an object. Default false. */
+  readonly strict?: boolean | undefined
+}
+
+/**
+ * Returns the findings, the verdict, and the table of workloads and experiments.
+ *
+ * @param outcomes In the order of the planned jobs.
+ */
+export function buildManifestReport(
+  outcomes: readonly RunOutcome[],
+  settings: ResolvedCheckSettings,
+  options: ReportOptions = {},
+): ManifestCheckReport {
+  const results = outcomes.map((run) => skipSuppressedWorkloads(run, settings))
+  const { base, remedies, complete = true } = options
+  const areAllRunsComplete = complete && results.every(({ result }) => result.failures.length === 0)
+  const toFinding = (group: [Occurrence, ...Occurrence[]]): Finding => {
+    const [{ run, violation }] = group
+    const { patches: _, ...fields } = violation
+    const remedy = remedies?.get(getCauseKey(violation))
+    return {
+      experiment: run.job.experiment,
+      ...fields,
+      ...(findRule(violation.cause) && { reference: `${FINDINGS_PAGE}#${violation.cause}` }),
+      ...remedy,
+      ...(base && { status: existsInBase(base, { run, violation }) ? 'existing' : 'new' }),
+      verified: remedy?.patch !== undefined,
+      experiments: [...new Set(group.map((each) => each.run.job.experiment))],
+      job: run.job,
+      seed: run.result.seed,
+      replay: `new ManifestCheck(manifests, options).replay(${JSON.stringify(run.job)})`,
+    }
+  }
+  const inBase = listOccurrences(base?.results ?? [], settings).active
+  // A finding that is missing from an interrupted or failed run is not known to be fixed.
+  const fixed = base && areAllRunsComplete ? groupByCause(inBase.filter((each) => isFixed(base, each, results))) : []
+  const { active: seen, suppressed } = listOccurrences(results, settings)
+  // The upgrade experiment terminates pods of the base version, which still have the base's defects. It can therefore
+  // reproduce a finding that the change fixes, and such a finding is left out.
+  const fixedKeys = fixed.map(([{ violation }]) => getCauseKey(violation))
+  const active = seen.filter((each) => !(existsInBase(base, each) && fixedKeys.includes(getCauseKey(each.violation))))
+  const failingSeverities = { error: ['error'], warning: ['error', 'warning'], never: [] as string[] }[settings.failOn]
+  const isJudged = (each: Occurrence) => settings.failOnExisting || !existsInBase(base, each)
+  const failing = active.filter((each) => failingSeverities.includes(each.violation.severity) && isJudged(each))
+  const names = listSelectedExperiments(settings).filter((name) => name !== 'upgrade' || base || settings.experiments)
+  const untested = new Map(results.flatMap((run) => run.untested).map((each) => [JSON.stringify(each), each]))
+  const rows = new Set([
+    ...results.flatMap((run) => [...run.workloads, ...run.untested.map(({ object }) => object)]),
+    ...active.map(({ violation }) => getWorkloadId(violation)),
+  ])
+  const added = listNewViolations(results, settings, base)
+  const changes = (options.changes ?? []).map((change) => getChangeCoverage(change, results, added))
+  return {
+    ...judgeCheck(results, failing, changes, settings, options),
+    complete,
+    changes,
+    experiments: names.map((name) => {
+      const runs = listRuns(results, name).filter(hasTestedAnything)
+      const hasFailed = (run: RunOutcome) => run.result.failures.length > 0 || failing.some((each) => each.run === run)
+      return { name, runs: runs.length, passed: runs.length === 0 ? null : !runs.some(hasFailed) }
+    }),
+    workloads: [...rows].map((object) => ({
+      object,
+      results: Object.fromEntries(names.map((name) => [name, getStatus(object, name, results, active)])),
+    })),
+    findings: groupByCause(active, base).map(toFinding),
+    suppressed: groupByCause(suppressed).map(toFinding),
+    fixed: fixed.map(toFinding).map(({ replay: _, ...finding }) => finding),
+    ...(base && { base: base.summary }),
+    measurements: results.flatMap(({ measurements }) => measurements),
+    untested: [...untested.values()],
+  }
+}
+
+/**
+ * Returns the verdict. The `failing` occurrences fail the check, and gaps make it inconclusive, unless `allowUntested`
+ * turns them into warnings.
+ */
+function judgeCheck(
+  results: readonly RunOutcome[],
+  failing: readonly Occurrence[],
+  changes: readonly ObjectChange[],
+  settings: ResolvedCheckSettings,
+  { complete = true, strict = false, base }: ReportOptions,
+): Verdict<ManifestCoverage> {
+  const deployment = results.find(({ job }) => job.experiment === 'deploy')
+  const workloads = deployment?.workloads.length ?? 0
+  const requestGaps = listUntestedPorts(results)
+  const needsRequests = strict || settings.maxFailedRequests !== undefined || settings.maxOutage !== undefined
+  // With a base, the verdict is about the change, which may concern no workload.
+  const needsWorkload = base === undefined || base.summary.problems.length > 0
+  const changeGaps = listUntestedChanges(changes, listNewViolations(results, settings, base))
+  const isRepeated = (gap: Diagnostic) =>
+    changeGaps.some(({ object, property }) => object === gap.object && property === gap.property)
+  const lacksWorkload = needsWorkload && workloads === 0
+  const otherGaps = [
+    ...(deployment && lacksWorkload ? [describeMissingWorkloads(deployment)] : []),
+    // With `strict`, `listIncompleteExperiments` reports the workloads that did not start.
+    ...(deployment && !lacksWorkload && !strict ? listUnstartedWorkloads(deployment, settings, base) : []),
+    ...listIncompleteExperiments(results, settings, { strict, base }),
+    ...(needsRequests ? requestGaps : []),
+  ]
+  const gaps = [...changeGaps, ...otherGaps.filter((gap) => !isRepeated(gap))]
+  const { suppressed } = listOccurrences(results, settings)
+  // A workload that the change does not affect was skipped, so its suppression may still be needed.
+  const mayMatchSkipped = ({ object = '*' }: Suppression) =>
+    base?.summary.skipped.some((id) => matchesWildcard(object, id))
+  const unused = settings.suppress.flatMap((suppression, i) =>
+    mayMatchSkipped(suppression) || suppressed.some((each) => matchesSuppression(suppression, each))
+      ? []
+      : describeUnusedSuppression(suppression, i),
+  )
+  const warnings = [...(needsRequests ? [] : requestGaps.map(toUntestedPortWarning)), ...unused]
+  const remarks = settings.allowUntested
+    ? { warnings: [...gaps.map(toAllowedGapWarning), ...warnings] }
+    : { inconclusive: gaps, warnings }
+  // If the deployment itself has failed, that explains everything that was not tested.
+  const wasDeployed = !deployment?.result.failures.length
+  const verdict = judge(
+    results.map(({ result }) => result),
+    {
+      failures: groupByCause(failing).map(([first]) => toFailure(first)),
+      ...(wasDeployed && remarks),
+      ...(!complete && { inconclusive: [createCoverageGap('complete', 'the check was interrupted')], warnings: [] }),
+    },
+  )
+  return { ...verdict, coverage: { ...verdict.coverage, workloads } }
+}
+
+/** Returns one cell of the report's table: how a workload has fared in an experiment. */
+function getStatus(
+  object: string,
+  name: ExperimentName,
+  results: readonly RunOutcome[],
+  active: readonly Occurrence[],
+): CheckStatus {
+  const severities = active
+    .filter(({ run, violation }) => run.job.experiment === name && getWorkloadId(violation) === object)
+    .map(({ violation }) => violation.severity)
+  if (severities.length > 0) return severities.includes('error') ? 'error' : 'warning'
+  const runs = listRuns(results, name)
+  if (runs.some((run) => run.untested.some((each) => each.object === object))) return 'untested'
+  const own = runs.filter(({ workloads }) => workloads.includes(object))
+  if (own.length === 0) return 'not-run'
+  if (own.some(({ result }) => result.failures.length > 0)) return 'error'
+  const wasDown = own
+    .flatMap(({ harms }) => harms)
+    .some(({ kind, workload }) => kind === 'downtime' && workload === object)
+  return wasDown ? 'down' : 'passed'
+}
+
+const listRuns = (results: readonly RunOutcome[], name: ExperimentName): RunOutcome[] =>
+  results.filter(({ job }) => job.experiment === name)
+
 export const formatExperimentJob = ({ experiment, target, variant }: ExperimentJob): string =>
   [experiment, target, variant && `(${variant})`].filter(Boolean).join(' ')
 
@@ -55,6 +232,7 @@ const matchesSuppression = (
   (cause ?? violation.cause) === violation.cause &&
   (detail ?? violation.detail) === violation.detail
 
+/** Splits the violations of all runs by whether an entry of the option `suppress` matches them. */
 function listOccurrences(results: readonly RunOutcome[], { suppress }: ResolvedCheckSettings) {
   const all = results.flatMap((run) => run.violations.map((violation): Occurrence => ({ run, violation })))
   const isSuppressed = (occurrence: Occurrence) => suppress.some((each) => matchesSuppression(each, occurrence))
@@ -225,150 +403,4 @@ function describeUnusedSuppression({ reason, ...selector }: Suppression, index: 
     why: 'The entry suppresses nothing now. If it stays, it may hide a later finding.',
     fix: 'remove the entry from `suppress` if the problem is fixed, or else correct the entry.',
   })
-}
-
-/** A verified patch, or only advice if the patch cannot be released safely. */
-export type Remedy = Pick<Finding, 'fix' | 'patch'>
-
-export interface ReportOptions {
-  readonly base?: BaseResults | undefined
-  readonly changes?: readonly PlannedChange[] | undefined
-  /** The results of trying the patches, by `getCauseKey`. */
-  readonly remedies?: ReadonlyMap<string, Remedy>
-  /** False if planned runs are missing. Default true. */
-  readonly complete?: boolean
-  /** Makes the check inconclusive if any applicable experiment skips an object. Default false. */
-  readonly strict?: boolean | undefined
-}
-
-function judgeCheck(
-  results: readonly RunOutcome[],
-  failing: readonly Occurrence[],
-  changes: readonly ObjectChange[],
-  settings: ResolvedCheckSettings,
-  { complete = true, strict = false, base }: ReportOptions,
-): Verdict<ManifestCoverage> {
-  const deployment = results.find(({ job }) => job.experiment === 'deploy')
-  const workloads = deployment?.workloads.length ?? 0
-  const requestGaps = listUntestedPorts(results)
-  const needsRequests = strict || settings.maxFailedRequests !== undefined || settings.maxOutage !== undefined
-  // With a base, the verdict is about the change, which may concern no workload.
-  const needsWorkload = base === undefined || base.summary.problems.length > 0
-  const changeGaps = listUntestedChanges(changes, listNewViolations(results, settings, base))
-  const isRepeated = (gap: Diagnostic) =>
-    changeGaps.some(({ object, property }) => object === gap.object && property === gap.property)
-  const otherGaps = [
-    ...(deployment && workloads === 0 && needsWorkload ? [describeMissingWorkloads(deployment)] : []),
-    ...(deployment && (workloads > 0 || !needsWorkload) && !strict
-      ? listUnstartedWorkloads(deployment, settings, base)
-      : []),
-    ...listIncompleteExperiments(results, settings, { strict, base }),
-    ...(needsRequests ? requestGaps : []),
-  ]
-  const gaps = [...changeGaps, ...otherGaps.filter((gap) => !isRepeated(gap))]
-  const { suppressed } = listOccurrences(results, settings)
-  const mayMatchSkipped = ({ object = '*' }: Suppression) =>
-    base?.summary.skipped.some((id) => matchesWildcard(object, id))
-  const unused = settings.suppress.flatMap((suppression, i) =>
-    mayMatchSkipped(suppression) || suppressed.some((each) => matchesSuppression(suppression, each))
-      ? []
-      : describeUnusedSuppression(suppression, i),
-  )
-  const warnings = [...(needsRequests ? [] : requestGaps.map(toUntestedPortWarning)), ...unused]
-  const remarks = settings.allowUntested
-    ? { warnings: [...gaps.map(toAllowedGapWarning), ...warnings] }
-    : { inconclusive: gaps, warnings }
-  // If the deployment itself has failed, that explains everything that was not tested.
-  const wasDeployed = !deployment?.result.failures.length
-  const verdict = judge(
-    results.map(({ result }) => result),
-    {
-      failures: groupByCause(failing).map(([first]) => toFailure(first)),
-      ...(wasDeployed && remarks),
-      ...(!complete && { inconclusive: [createCoverageGap('complete', 'the check was interrupted')], warnings: [] }),
-    },
-  )
-  return { ...verdict, coverage: { ...verdict.coverage, workloads } }
-}
-
-/** @param outcomes In the order of the planned jobs. */
-export function buildManifestReport(
-  outcomes: readonly RunOutcome[],
-  settings: ResolvedCheckSettings,
-  options: ReportOptions = {},
-): ManifestCheckReport {
-  const results = outcomes.map((run) => skipSuppressedWorkloads(run, settings))
-  const { base, remedies, complete = true } = options
-  const areAllRunsComplete = complete && results.every(({ result }) => result.failures.length === 0)
-  const toFinding = (group: [Occurrence, ...Occurrence[]]): Finding => {
-    const [{ run, violation }] = group
-    const { patches: _, ...fields } = violation
-    const remedy = remedies?.get(getCauseKey(violation))
-    return {
-      experiment: run.job.experiment,
-      ...fields,
-      ...(findRule(violation.cause) && { reference: `${FINDINGS_PAGE}#${violation.cause}` }),
-      ...remedy,
-      ...(base && { status: existsInBase(base, { run, violation }) ? 'existing' : 'new' }),
-      verified: remedy?.patch !== undefined,
-      experiments: [...new Set(group.map((each) => each.run.job.experiment))],
-      job: run.job,
-      seed: run.result.seed,
-      replay: `new ManifestCheck(manifests, options).replay(${JSON.stringify(run.job)})`,
-    }
-  }
-  const inBase = listOccurrences(base?.results ?? [], settings).active
-  const fixed = base && areAllRunsComplete ? groupByCause(inBase.filter((each) => isFixed(base, each, results))) : []
-  const { active: seen, suppressed } = listOccurrences(results, settings)
-  // The upgrade experiment terminates pods of the base version, which still have the base's defects. It can therefore
-  // reproduce a finding that the change fixes, and such a finding is left out.
-  const fixedKeys = fixed.map(([{ violation }]) => getCauseKey(violation))
-  const active = seen.filter((each) => !(existsInBase(base, each) && fixedKeys.includes(getCauseKey(each.violation))))
-  const failingSeverities = { error: ['error'], warning: ['error', 'warning'], never: [] as string[] }[settings.failOn]
-  const isJudged = (each: Occurrence) => settings.failOnExisting || !existsInBase(base, each)
-  const failing = active.filter((each) => failingSeverities.includes(each.violation.severity) && isJudged(each))
-  const names = listSelectedExperiments(settings).filter((name) => name !== 'upgrade' || base || settings.experiments)
-  const untested = new Map(results.flatMap((run) => run.untested).map((each) => [JSON.stringify(each), each]))
-  const listRuns = (name: ExperimentName) => results.filter(({ job }) => job.experiment === name)
-  const getStatus = (object: string, name: ExperimentName): CheckStatus => {
-    const severities = active
-      .filter(({ run, violation }) => run.job.experiment === name && getWorkloadId(violation) === object)
-      .map(({ violation }) => violation.severity)
-    if (severities.length > 0) return severities.includes('error') ? 'error' : 'warning'
-    const runs = listRuns(name)
-    if (runs.some((run) => run.untested.some((each) => each.object === object))) return 'untested'
-    const own = runs.filter(({ workloads }) => workloads.includes(object))
-    if (own.length === 0) return 'not-run'
-    if (own.some(({ result }) => result.failures.length > 0)) return 'error'
-    const wasDown = own
-      .flatMap(({ harms }) => harms)
-      .some(({ kind, workload }) => kind === 'downtime' && workload === object)
-    return wasDown ? 'down' : 'passed'
-  }
-  const rows = new Set([
-    ...results.flatMap((run) => [...run.workloads, ...run.untested.map(({ object }) => object)]),
-    ...active.map(({ violation }) => getWorkloadId(violation)),
-  ])
-  const added = listNewViolations(results, settings, base)
-  const changes = (options.changes ?? []).map((change) => getChangeCoverage(change, results, added))
-  return {
-    ...judgeCheck(results, failing, changes, settings, options),
-    complete,
-    changes,
-    experiments: names.map((name) => {
-      const runs = listRuns(name).filter(hasTestedAnything)
-      const hasFailed = (run: RunOutcome) => run.result.failures.length > 0 || failing.some((each) => each.run === run)
-      return { name, runs: runs.length, passed: runs.length === 0 ? null : !runs.some(hasFailed) }
-    }),
-    workloads: [...rows].map((object) => ({
-      object,
-      results: Object.fromEntries(names.map((name) => [name, getStatus(object, name)])),
-    })),
-    findings: groupByCause(active, base).map(toFinding),
-    suppressed: groupByCause(suppressed).map(toFinding),
-    fixed: fixed.map(toFinding).map(({ replay: _, ...finding }) => finding),
-    ...(base && { base: base.summary }),
-    measurements: results.flatMap(({ measurements }) => measurements),
-    untested: [...untested.values()],
-  }
 }

@@ -1,6 +1,13 @@
 /**
- * The table of references, compared between the base and the input: addresses in variables, arguments and files, the
- * fields of custom resources, and the workloads behind Services. See docs/reference/manifest-check.md#references.
+ * Finds the references between objects that do not work, or that a change has broken. The *input* is the manifests that
+ * are being checked, and the *base* is their previous version, if the user gave one.
+ *
+ * For example, a change renames the Service `cache`, while a variable of the Deployment `web` still says
+ * `redis://cache:6379`. A connection from a pod of web succeeds in the base and fails in the input, so the result has a
+ * `BadReference` with the cause `dependency`. One with an `assumption` is at most a warning.
+ *
+ * `listBadReferences` looks at the addresses in variables, arguments and files, the entries of `dependsOn`, the fields
+ * of custom resources, and the workloads behind Services. See docs/reference/manifest-check.md#references.
  */
 
 import { groupBy } from '#actor-model/base/collections'
@@ -37,53 +44,105 @@ import { pairContainers } from './setting-changes.ts'
 const CONNECTION_ASSUMPTION =
   'The container really connects to this address, and your cluster has no Service for it beyond those in your manifests.'
 
-/** Whether the Service, or its given port, fails for every client, which is a finding of its own. */
-const hasKnownFailure = (deployed: DeployedApplication, service: Service, port?: number): boolean =>
-  listFacts(deployed, 'stuck').some(({ workload }) => selectsPod(service, getTemplatePod(workload.object))) ||
-  [...listFacts(deployed, 'unreachable-port'), ...listFacts(deployed, 'refusing-backend')].some(
-    (each) => getId(each.service) === getId(service) && (port === undefined || each.port.port === port),
-  )
-
-/** Connects from a pod of the workload. Returns the failures, or undefined if it has no pod that can resolve names. */
-function connect({ cluster, running, facts }: DeployedApplication, object: ApiObject, address: string) {
-  const send = (options: RequestOptions) => tryRequest(cluster.fork(), `tcp://${address}`, options)
-  // A client in the namespace stands in for a CronJob. It lacks the pod's labels, so a denial proves nothing.
-  if (object.kind === 'CronJob') return send(getNamespace(object)).filter(({ failure }) => !failure.policies)
-  const client = running.find(({ id }) => id === getId(object))
-  if (!client || listFacts({ facts }, 'failed-lookup').some(({ workload }) => workload === client)) return undefined
-  return send(getClientOptions(client))
+/** Lists the references that do not work, or that the change redirects. It connects on copies of the clusters. */
+export function listBadReferences(input: DeployedApplication): BadReference[] {
+  const { cluster, change, running } = input
+  const pairs = new Map(pairContainers(input).map(({ before, after }) => [after.workload, before.workload]))
+  const cronJobs = listDeclaredWorkloads(input).filter(({ kind }) => kind === 'CronJob')
+  const clients = [...running.map(({ object }) => object), ...cronJobs]
+  const unpaired = clients.filter((each) => ![...pairs.keys()].map(getId).includes(getId(each)))
+  const named = [
+    ...[...pairs].flatMap(([after, before]) => compareAddresses(input, after, before)),
+    ...unpaired.flatMap((object) => compareAddresses(input, object)),
+  ]
+  const declared = running.flatMap((workload) => listBadDeclaredCalls(input, workload))
+  // Of two rows for one address, the certain one is kept, or else the one that names the setting.
+  const addresses = groupBy(
+    [...named, ...declared],
+    ({ cause, workload, detail }) => `${cause} ${workload} ${detail}`,
+  ).map((rows) => rows.find(({ assumption }) => assumption === undefined) ?? rows[0])
+  if (change?.base === undefined) return addresses
+  const { base } = change
+  // The rule `backend` resolves the references of an HTTPRoute in full.
+  const custom = listCustomResources(cluster).filter(({ kind }) => kind !== 'HTTPRoute')
+  const aliases = cluster.get('services').filter(({ spec }) => spec.externalName)
+  return [
+    ...addresses,
+    ...[...pairs].flatMap(([after, before]) => findLostHosts(base, input, after, before)),
+    ...[...custom, ...aliases].flatMap((object) => compareFields(base, input, object)),
+    ...cluster.get('services').flatMap((service) => compareBackends(base, input, service)),
+  ]
 }
 
-/** Whether a changed operator's object or chart, which does not run here, may now create the Service or its pods. */
-export const mayBeProvided = ({ cluster, change }: Observation['before'], { metadata }: Service): boolean =>
-  listCustomObjects(cluster)
-    .filter((each) => change?.objects.map(getId).includes(getId(each)))
-    .some((each) => getNotRenderedReason(each) || [metadata.namespace, undefined].includes(each.metadata.namespace))
-
-/** Whether a Service of the base exists after the change: it is in the input, or it is exempt from pruning. */
-const isKept = ({ change }: DeployedApplication, service: Service): boolean =>
-  !change?.removed.some(({ object }) => getId(object) === getId(service))
-
-/** A lookup would not show whether the host is missing, because a name with a dot might pass for an external host. */
-function isMissingFromInput(input: DeployedApplication, client: ApiObject, { host, service }: Dependency): boolean {
-  const { cluster, change } = input
-  const kept = change?.base?.cluster.get('services').filter((each) => isKept(input, each)) ?? []
-  return isUnknownHost(getTemplatePod(client), host, {
-    services: service ? [service] : kept,
-    otherHosts: cluster.options.externalHosts,
-    listPods: () => (service === undefined || hasKnownFailure(input, service) ? undefined : cluster.get('pods')),
-  })
-}
-
-/** The base is assumed to work, so a host that it uses in the Service's namespace may exist outside the input. */
-function isUsedInBase({ change }: DeployedApplication, { metadata }: Service, host: string): boolean {
+/**
+ * Lists the addresses that fail for the new pods of a workload, or for its old ones until they are replaced.
+ *
+ * @param before The workload in the base, if it has a counterpart there.
+ */
+function compareAddresses(input: DeployedApplication, after: ApiObject, before?: ApiObject): BadReference[] {
+  const { cluster, change, objects, settings } = input
   const base = change?.base
-  if (base === undefined) return false
-  const hasNamespace = host.split('.').includes(metadata.namespace ?? '', 1)
-  return listDeclaredWorkloads(base)
-    .filter((each) => hasNamespace || each.metadata.namespace === metadata.namespace)
-    .flatMap((object) => listConfiguration(base.cluster, { object }))
-    .some((text) => mentionsHost(text, host))
+  const old = base && before ? findDependencies(base.cluster, { object: before }).filter(({ service }) => service) : []
+  const current = findDependencies(cluster, { object: after }, old)
+  const dropped = old.filter(({ address }) => !current.some((each) => each.address === address))
+  const workload = getId(after)
+  const hasPods = after.kind !== 'CronJob'
+  // During a rollout, the old pods still use the addresses that the change has dropped.
+  const hasOldPods = hasPods && before !== undefined && getId(before) === workload
+  return [...current, ...(hasOldPods ? dropped : [])].flatMap((dependency) => {
+    const misspelt = findMisspeltHost(input, after, dependency)
+    if (misspelt !== undefined) return misspelt
+    const { host, address, origin, kind, isExplicit } = dependency
+    const previous = old.find((each) => each.address === address) ?? dropped.find((each) => each.host === host)
+    // The Service that the address led to in the base. `service` is the one that it leads to now.
+    const provider = previous?.service
+    const isOfOldPods = dependency === previous
+    const service = dependency.service && (findStored(cluster, dependency.service) as Service | undefined)
+    const isLost = provider !== undefined && service === undefined
+    const hasMoved = before?.metadata.namespace !== after.metadata.namespace
+    const isUnpruned = isLost && !hasMoved && isKept(input, provider)
+    if (isUnpruned) return []
+    const port = Number(address.split(':')[1])
+    if (service && !isServed(input, service, port)) return []
+    const failures = connect(input, after, address)
+    const failed = failures?.[0]
+    // A host alias or a search domain may take over a short name. One with a dot might pass for an external host.
+    const isConclusive = failures !== undefined && !host.includes('.')
+    const seemsToWork = !failed && (!isLost || isConclusive)
+    if (seemsToWork) return []
+    // The server behind a Service without a selector is not simulated, and is assumed to have answered.
+    const hasWorked =
+      base && before && previous && (!provider?.spec.selector || connect(base, before, previous.address)?.length === 0)
+    const hasNoBackends = service && !cluster.get('pods').some((pod) => selectsPod(service, pod))
+    if ((hasNoBackends || isOfOldPods) && !hasWorked) return []
+    const isBrokenByChange =
+      hasWorked && failed && isExplicit && !isOfOldPods && !(isLost && mayBeProvided(input, provider))
+    // With a base, the verdict is about the change. Otherwise, a variable that names a Service of the input must work.
+    const isOwn = service !== undefined && objects.map(getId).includes(getId(service))
+    const mustWork = (!base || settings.failOnExisting) && kind === 'variable' && isOwn && !isOfOldPods
+    const policy = failed && findDenyingPolicy(cluster, failed.failure)
+    const usesHostDns = getTemplatePod(after).spec.hostNetwork && failed?.failure.hop === 'dns'
+    const isCertain = hasPods && (isBrokenByChange || mustWork)
+    const fixes = [
+      isOfOldPods &&
+        'Keep the old address reachable until its clients have been released, and remove it in a later change.',
+      policy && 'Allow this connection in a NetworkPolicy.',
+      usesHostDns && 'Set dnsPolicy: ClusterFirstWithHostNet.',
+    ]
+    return {
+      cause: isOfOldPods ? 'mixed-versions' : 'dependency',
+      object: policy ? getId(policy) : workload,
+      workload,
+      detail: address,
+      message: `${isOfOldPods ? 'the old pods of ' : ''}${workload} cannot reach ${address}, which ${origin} names`,
+      evidence: [
+        ...(failed ? [describeFailure(failed)] : []),
+        ...(provider ? [`Before the change, ${previous.address} led to ${getId(provider)}`] : []),
+      ],
+      assumption: isCertain ? undefined : CONNECTION_ASSUMPTION,
+      fix: fixes.find((each) => typeof each === 'string'),
+    }
+  })
 }
 
 /** Reports an address whose host was changed to an unknown near miss of a host that is still provided. */
@@ -112,65 +171,56 @@ function findMisspeltHost(
   }
 }
 
+/** Whether the Service, or its given port, fails for every client, which is a finding of its own. */
+const hasKnownFailure = (deployed: DeployedApplication, service: Service, port?: number): boolean =>
+  listFacts(deployed, 'stuck').some(({ workload }) => selectsPod(service, getTemplatePod(workload.object))) ||
+  [...listFacts(deployed, 'unreachable-port'), ...listFacts(deployed, 'refusing-backend')].some(
+    (each) => getId(each.service) === getId(service) && (port === undefined || each.port.port === port),
+  )
+
+/** Connects from a pod of the workload. Returns the failures, or undefined if it has no pod that can resolve names. */
+function connect({ cluster, running, facts }: DeployedApplication, object: ApiObject, address: string) {
+  const send = (options: RequestOptions) => tryRequest(cluster.fork(), `tcp://${address}`, options)
+  // A client in the namespace stands in for a CronJob. It lacks the pod's labels, so a denial proves nothing.
+  if (object.kind === 'CronJob') return send(getNamespace(object)).filter(({ failure }) => !failure.policies)
+  const client = running.find(({ id }) => id === getId(object))
+  if (!client || listFacts({ facts }, 'failed-lookup').some(({ workload }) => workload === client)) return undefined
+  return send(getClientOptions(client))
+}
+
+/** Whether a changed operator's object or chart, which does not run here, may now create the Service or its pods. */
+export const mayBeProvided = ({ cluster, change }: Observation['before'], { metadata }: Service): boolean =>
+  listCustomObjects(cluster)
+    .filter((each) => change?.objects.map(getId).includes(getId(each)))
+    .some((each) => getNotRenderedReason(each) || [metadata.namespace, undefined].includes(each.metadata.namespace))
+
+/** Whether a Service of the base exists after the change: it is in the input, or it is exempt from pruning. */
+const isKept = ({ change }: DeployedApplication, service: Service): boolean =>
+  !change?.removed.some(({ object }) => getId(object) === getId(service))
+
 /**
- * Lists the addresses that fail for the new pods of a workload, or for its old ones until they are replaced.
- *
- * @param before The workload in the base, if it has a counterpart there.
+ * Whether nothing in the input provides the host. A DNS lookup would not show that, because a name with a dot might
+ * pass for an external host.
  */
-function compareAddresses(input: DeployedApplication, after: ApiObject, before?: ApiObject): BadReference[] {
-  const { cluster, change, objects, settings } = input
-  const base = change?.base
-  const old = base && before ? findDependencies(base.cluster, { object: before }).filter(({ service }) => service) : []
-  const current = findDependencies(cluster, { object: after }, old)
-  const dropped = old.filter(({ address }) => !current.some((each) => each.address === address))
-  const workload = getId(after)
-  const hasPods = after.kind !== 'CronJob'
-  return [...current, ...(hasPods && before && getId(before) === workload ? dropped : [])].flatMap((dependency) => {
-    const misspelt = findMisspeltHost(input, after, dependency)
-    if (misspelt !== undefined) return misspelt
-    const { host, address, origin, kind, isExplicit } = dependency
-    const previous = old.find((each) => each.address === address) ?? dropped.find((each) => each.host === host)
-    const provider = previous?.service
-    const isOld = dependency === previous
-    const service = dependency.service && (findStored(cluster, dependency.service) as Service | undefined)
-    const isLost = provider !== undefined && service === undefined
-    const hasMoved = before?.metadata.namespace !== after.metadata.namespace
-    const isUnpruned = isLost && !hasMoved && isKept(input, provider)
-    if (isUnpruned || (service && !isServed(input, service, Number(address.split(':')[1])))) return []
-    const failures = connect(input, after, address)
-    const failed = failures?.[0]
-    // A host alias or a search domain may take over a short name. One with a dot might pass for an external host.
-    const isConclusive = failures !== undefined && !host.includes('.')
-    if (!failed && (!isLost || isConclusive)) return []
-    const hasWorked =
-      base && before && previous && (!provider?.spec.selector || connect(base, before, previous.address)?.length === 0)
-    const isIdle = service && !cluster.get('pods').some((pod) => selectsPod(service, pod))
-    if ((isIdle || isOld) && !hasWorked) return []
-    const isBrokenByChange = hasWorked && failed && isExplicit && !isOld && !(isLost && mayBeProvided(input, provider))
-    // With a base, the verdict is about the change. Otherwise, a variable that names a Service of the input must work.
-    const isOwn = service !== undefined && objects.map(getId).includes(getId(service))
-    const mustWork = (!base || settings.failOnExisting) && kind === 'variable' && isOwn && !isOld
-    const policy = failed && findDenyingPolicy(cluster, failed.failure)
-    const usesHostDns = getTemplatePod(after).spec.hostNetwork && failed?.failure.hop === 'dns'
-    const fixes = [
-      isOld && 'Keep the old address reachable until its clients have been released, and remove it in a later change.',
-      policy && 'Allow this connection in a NetworkPolicy.',
-      usesHostDns && 'Set dnsPolicy: ClusterFirstWithHostNet.',
-    ]
-    return {
-      cause: isOld ? 'mixed-versions' : 'dependency',
-      object: policy ? getId(policy) : workload,
-      workload,
-      detail: address,
-      message: `${isOld ? 'the old pods of ' : ''}${workload} cannot reach ${address}, which ${origin} names`,
-      evidence: [
-        ...(failed ? [describeFailure(failed)] : []),
-        ...(provider ? [`Before the change, ${previous.address} led to ${getId(provider)}`] : []),
-      ],
-      assumption: hasPods && (isBrokenByChange || mustWork) ? undefined : CONNECTION_ASSUMPTION,
-      fix: fixes.find((each) => typeof each === 'string'),
-    }
+function isMissingFromInput(input: DeployedApplication, client: ApiObject, { host, service }: Dependency): boolean {
+  const { cluster, change } = input
+  const kept = change?.base?.cluster.get('services').filter((each) => isKept(input, each)) ?? []
+  return isUnknownHost(getTemplatePod(client), host, {
+    services: service ? [service] : kept,
+    otherHosts: cluster.options.externalHosts,
+    listPods: () => (service === undefined || hasKnownFailure(input, service) ? undefined : cluster.get('pods')),
   })
+}
+
+/** The base is assumed to work, so a host that it uses in the Service's namespace may exist outside the input. */
+function isUsedInBase({ change }: DeployedApplication, { metadata }: Service, host: string): boolean {
+  const base = change?.base
+  if (base === undefined) return false
+  const hasNamespace = host.split('.').includes(metadata.namespace ?? '', 1)
+  return listDeclaredWorkloads(base)
+    .filter((each) => hasNamespace || each.metadata.namespace === metadata.namespace)
+    .flatMap((object) => listConfiguration(base.cluster, { object }))
+    .some((text) => mentionsHost(text, host))
 }
 
 /** Lists the entries of a running workload's `dependsOn` that cannot be called. */
@@ -228,6 +278,9 @@ function isServed(input: DeployedApplication, service: Service, port: number): b
   return !hasKnownFailure(input, service, service.spec.clusterIP === 'None' ? undefined : port)
 }
 
+/**
+ * Lists the settings whose address had a host in the base and has none now, as when a template renders an empty value.
+ */
 function findLostHosts(base: DeployedApplication, input: DeployedApplication, after: ApiObject, before: ApiObject) {
   const old = listConfiguration(base.cluster, { object: before })
   return listConfiguration(input.cluster, { object: after })
@@ -241,13 +294,17 @@ function findLostHosts(base: DeployedApplication, input: DeployedApplication, af
     }))
 }
 
+/**
+ * A string in an object. `origin` is its path, such as `spec.secretRef.name`, and `parent` is the object that holds it.
+ */
+type Field = Readonly<{ keys: readonly string[]; origin: string; text: string; parent: Record<string, unknown> }>
+
 /** Lists the strings in a value, each with the keys that lead to it and with the object that holds it. */
 function listFields(value: unknown, keys: readonly string[], parent: Record<string, unknown> = {}): Field[] {
   if (Array.isArray(value)) return value.flatMap((item) => listFields(item, keys, parent))
   if (isRecord(value)) return Object.keys(value).flatMap((key) => listFields(value[key], [...keys, key], value))
   return typeof value === 'string' ? [{ keys, origin: keys.join('.'), text: value, parent }] : []
 }
-type Field = Readonly<{ keys: readonly string[]; origin: string; text: string; parent: Record<string, unknown> }>
 
 /** Reduces `existingSecret`, `secretKeyRef.name` or `services.name` to a word that ends in `secret` or `service`. */
 const toStem = (words: string): string => words.toLowerCase().replace(/(s|name|(key)?ref){0,6}$/, '')
@@ -261,7 +318,9 @@ function namesObject({ keys, text, parent }: Field, owner: ApiObject, target: Ap
   const { port, namespace = owner.metadata.namespace } = parent
   const lacksPort = kind === 'Service' && typeof port === 'number' && spec?.ports?.every((each) => each.port !== port)
   if (lacksPort || ![namespace, undefined].includes(metadata.namespace)) return false
-  return namedKind ? namedKind === kind : toStem(keys.join('')).endsWith(toStem(kind.replace(/.*(?=[A-Z])/, '')))
+  if (namedKind) return namedKind === kind
+  const lastWordOfKind = kind.replace(/.*(?=[A-Z])/, '')
+  return toStem(keys.join('')).endsWith(toStem(lastWordOfKind))
 }
 
 /** Lists the fields of an object that lead to an object of the base, and lead nowhere after the change. */
@@ -274,11 +333,13 @@ function compareFields(base: DeployedApplication, input: DeployedApplication, ob
   )
   const available = [...remaining, ...input.objects, ...input.cluster.get('secrets')]
   const listSpec = (version?: ApiObject & { readonly spec?: unknown }) => listFields(version?.spec, ['spec'])
-  const [old, current] = [listSpec(findStored(base.cluster, object)), listSpec(object)]
+  const old = listSpec(findStored(base.cluster, object))
+  const current = listSpec(object)
   return current.flatMap((field) => {
     const { keys, text, origin } = field
     if (available.some((each) => namesObject(field, object, each))) return []
     const lacks = (all: Field[], one: Field) => !all.some((each) => each.origin === origin && each.text === one.text)
+    // If the change has edited the field, the values that it has replaced show which object was meant.
     const replaced = old.filter((each) => each.origin === origin && lacks(current, each) && lacks(old, field))
     const named = base.objects.filter((target) =>
       [field, ...replaced].some((each) => namesObject(each, object, target)),
@@ -309,7 +370,8 @@ function compareBackends(base: DeployedApplication, input: DeployedApplication, 
   const known = [...old, ...listRequests(input).flatMap(({ backendsWithoutPort }) => backendsWithoutPort)]
   const isShared = current.length > old.length && current.some((id) => old.includes(id))
   const gained = current.filter((id) => isShared && !known.includes(id))
-  const [before = [], after = []] = [base, input].map((version) => listRequests(version).map(({ port }) => port))
+  const before = listRequests(base).map(({ port }) => port)
+  const after = listRequests(input).map(({ port }) => port)
   const lost = service.spec.ports?.filter(({ port }) => before.includes(port) && !after.includes(port)) ?? []
   return [
     ...gained.map((workload) => ({
@@ -325,34 +387,4 @@ function compareBackends(base: DeployedApplication, input: DeployedApplication, 
       assumption: 'The clients of the Service are not meant to lose access.',
     })),
   ].map((each) => ({ ...each, object, evidence: [`Before the change, requests reached ${old.join(', ')}`] }))
-}
-
-/** Lists the references that do not work, or that the change redirects. It connects on copies of the clusters. */
-export function listBadReferences(input: DeployedApplication): BadReference[] {
-  const { cluster, change, running } = input
-  const pairs = new Map(pairContainers(input).map(({ before, after }) => [after.workload, before.workload]))
-  const cronJobs = listDeclaredWorkloads(input).filter(({ kind }) => kind === 'CronJob')
-  const clients = [...running.map(({ object }) => object), ...cronJobs]
-  const unpaired = clients.filter((each) => ![...pairs.keys()].map(getId).includes(getId(each)))
-  const named = [
-    ...[...pairs].flatMap(([after, before]) => compareAddresses(input, after, before)),
-    ...unpaired.flatMap((object) => compareAddresses(input, object)),
-  ]
-  const declared = running.flatMap((workload) => listBadDeclaredCalls(input, workload))
-  // Of two rows for one address, the certain one is kept, or else the one that names the setting.
-  const addresses = groupBy(
-    [...named, ...declared],
-    ({ cause, workload, detail }) => `${cause} ${workload} ${detail}`,
-  ).map((rows) => rows.find(({ assumption }) => assumption === undefined) ?? rows[0])
-  if (change?.base === undefined) return addresses
-  const { base } = change
-  // The rule `backend` resolves the references of an HTTPRoute in full.
-  const custom = listCustomResources(cluster).filter(({ kind }) => kind !== 'HTTPRoute')
-  const aliases = cluster.get('services').filter(({ spec }) => spec.externalName)
-  return [
-    ...addresses,
-    ...[...pairs].flatMap(([after, before]) => findLostHosts(base, input, after, before)),
-    ...[...custom, ...aliases].flatMap((object) => compareFields(base, input, object)),
-    ...cluster.get('services').flatMap((service) => compareBackends(base, input, service)),
-  ]
 }

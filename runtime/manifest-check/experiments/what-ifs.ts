@@ -1,6 +1,13 @@
 /**
  * A what-if repeats an experiment with a less favourable assumption about a program, such as a slow start. It runs only
  * if the manifests make that behaviour plausible, and reports its finding as "fails if …".
+ *
+ * For example, the simulator does not run images, so it does not know how long a server without a readiness probe takes
+ * to start. The what-if `slow-start` rolls such a workload out with `readyAfter: 10s`. If requests then fail, the
+ * finding begins with "fails if the container needs 10s to start".
+ *
+ * `WHAT_IFS` lists them all. The `find` function of each returns the workloads to try, each with an `act` function that
+ * gives the workload the behaviour and runs it.
  */
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
@@ -50,6 +57,7 @@ interface WhatIfCandidate {
 }
 
 interface WhatIfDefinition extends Omit<WhatIf, 'isCertain'>, Pick<Experiment, 'traffic'> {
+  /** The experiment of which the what-if is a variant. */
   readonly experiment: ExperimentName
   /** @param isInDoubt Selects the containers whose start-up is in doubt. Default: those that no profile describes. */
   find(deployed: DeployedApplication, isInDoubt?: typeof hasUnknownStartupTime): WhatIfCandidate[]
@@ -104,6 +112,28 @@ const WHAT_IFS: Readonly<Record<string, WhatIfDefinition>> = {
   },
 }
 
+/** The what-ifs that run as variants of an experiment, by name. */
+export const listWhatIfs = (experiment: ExperimentName): Record<string, Experiment> =>
+  Object.fromEntries(
+    Object.entries(WHAT_IFS)
+      .filter(([, whatIf]) => whatIf.experiment === experiment)
+      .map(([name, whatIf]) => [name, toExperiment(whatIf)]),
+  )
+
+/** Lists an assumption for each what-if of an experiment that only a built-in image profile keeps from running. */
+export function listSettledWhatIfs(deployed: DeployedApplication, experiment: ExperimentName): SimulatorAssumption[] {
+  const whatIfs = Object.values(WHAT_IFS).filter((each) => each.experiment === experiment)
+  return whatIfs.flatMap(({ find, condition }) => {
+    const tried = new Set(find(deployed).map(({ object }) => getId(object)))
+    const detail = `not checked: what happens if ${condition}`
+    return find(deployed, hasBuiltInStartupTime)
+      .map(({ object }) => getId(object))
+      .filter((id) => !tried.has(id))
+      .map((object) => toSimulatorAssumption({ feature: 'built-in-profile', object, field: 'spec.template', detail }))
+  })
+}
+
+/** Returns an experiment with one run for each workload that the what-if finds. */
 const toExperiment = ({ traffic, find, experiment, ...whatIf }: WhatIfDefinition): Experiment => ({
   plan: (deployed) =>
     [...new Map(find(deployed).map((each) => [getId(each.object), each]))].map(
@@ -127,27 +157,6 @@ const toExperiment = ({ traffic, find, experiment, ...whatIf }: WhatIfDefinition
   },
 })
 
-/** The what-ifs that run as variants of an experiment, by name. */
-export const listWhatIfs = (experiment: ExperimentName): Record<string, Experiment> =>
-  Object.fromEntries(
-    Object.entries(WHAT_IFS)
-      .filter(([, whatIf]) => whatIf.experiment === experiment)
-      .map(([name, whatIf]) => [name, toExperiment(whatIf)]),
-  )
-
-/** Lists an assumption for each what-if of an experiment that only a built-in image profile keeps from running. */
-export function listSettledWhatIfs(deployed: DeployedApplication, experiment: ExperimentName): SimulatorAssumption[] {
-  const whatIfs = Object.values(WHAT_IFS).filter((each) => each.experiment === experiment)
-  return whatIfs.flatMap(({ find, condition }) => {
-    const tried = new Set(find(deployed).map(({ object }) => getId(object)))
-    const detail = `not checked: what happens if ${condition}`
-    return find(deployed, hasBuiltInStartupTime)
-      .map(({ object }) => getId(object))
-      .filter((id) => !tried.has(id))
-      .map((object) => toSimulatorAssumption({ feature: 'built-in-profile', object, field: 'spec.template', detail }))
-  })
-}
-
 const patchTemplate = ({ cluster }: ExperimentRun, object: ApiObject, template: object) =>
   cluster.kubectl.patch(toReference(object), { spec: { template } }, getNamespace(object))
 
@@ -169,6 +178,7 @@ function buildBehaviourAnnotations(
 const listRequiredRequests = ({ connectivity }: DeployedApplication) =>
   connectivity.requests.filter((each) => !isInformational(each))
 
+/** Finds workloads whose serving container has no readiness probe, and so gets requests as soon as it runs. */
 function findUnprobedServers(deployed: DeployedApplication, isInDoubt = hasUnknownStartupTime): WhatIfCandidate[] {
   return deployed.running.filter(supportsRollouts).flatMap((workload) => {
     const { id, object } = workload
@@ -195,7 +205,8 @@ const TEST_DISK_NAME = 'orrery-disk'
 /** Builds a ReadWriteOnce claim with a CSI volume that any node can attach, but only one node at a time. */
 function buildTestVolumeManifests(namespace: string): object[] {
   const common = { accessModes: ['ReadWriteOnce'], storageClassName: '' }
-  const [size, metadata] = [{ storage: '1Gi' }, { name: TEST_DISK_NAME }]
+  const size = { storage: '1Gi' }
+  const metadata = { name: TEST_DISK_NAME }
   const volume = { ...common, capacity: size, csi: { driver: TEST_DISK_NAME, volumeHandle: TEST_DISK_NAME } }
   const claim = { ...common, volumeName: TEST_DISK_NAME, resources: { requests: size } }
   return [
@@ -205,6 +216,10 @@ function buildTestVolumeManifests(namespace: string): object[] {
   ]
 }
 
+/**
+ * Finds Deployments whose old and new pods share an exclusive volume during a rolling update. If the volume is a disk
+ * and the new pod lands on another node, that pod cannot attach it, and the rollout never ends.
+ */
 function findSharedClaims(deployed: DeployedApplication): WhatIfCandidate[] {
   return deployed.running.flatMap((workload) => {
     const { object } = workload
@@ -225,6 +240,7 @@ function findSharedClaims(deployed: DeployedApplication): WhatIfCandidate[] {
       const unsettled = run.settle([workload])
       const node = listWorkloads(cluster, workload.id)[0]?.pods[0]?.spec.nodeName
       if (unsettled.length > 0 || node === undefined) return run.recordStuck(unsettled, 'operation')
+      // The cordon forces the next pod onto another node.
       cluster.kubectl.cordon(node)
       run.recordStuck(rolloutRestart(run), 'operation')
     }
@@ -271,6 +287,10 @@ function startJob({ cluster }: ExperimentRun, object: ApiObject, annotations: ob
   return getId(job)
 }
 
+/**
+ * Finds workloads and Jobs that a Service selects although they do not declare its target port, such as a worker with
+ * the labels of a web server. If they do not listen there, they refuse their share of the requests.
+ */
 function findBackendsWithoutPort(deployed: DeployedApplication): WhatIfCandidate[] {
   const { cluster, running } = deployed
   const services = new Map(cluster.get('services').map((service) => [getId(service), service]))
@@ -298,22 +318,16 @@ function findBackendsWithoutPort(deployed: DeployedApplication): WhatIfCandidate
         )
         const act = (run: ExperimentRun) => {
           let started = run.target
-          if (jobs.includes(object))
-            started = startJob(
-              run,
-              object,
-              buildBehaviourAnnotations(
-                object,
-                unknownPrograms,
-                (each) => `${describeDeclaredPorts(each)}; exitAfter: 30s`,
-              ),
-            )
-          else {
+          if (jobs.includes(object)) {
+            const describe = (container: core.Container) => `${describeDeclaredPorts(container)}; exitAfter: 30s`
+            started = startJob(run, object, buildBehaviourAnnotations(object, unknownPrograms, describe))
+          } else {
             patchTemplate(run, object, {
               metadata: { annotations: buildBehaviourAnnotations(object, unknownPrograms, describeDeclaredPorts) },
             })
             run.settle([run.workload])
           }
+          // The Job that was started has a name of its own, but the finding must name the user's object.
           const workloads = listWorkloads(run.cluster)
             .filter((each) => each.id === started || backends.includes(each.id))
             .map((each) => (each.id === started ? { ...each, id: run.target } : each))
@@ -343,6 +357,10 @@ function restartWaitingFor(run: ExperimentRun, { name }: core.Container, host: s
   run.recordStuck(run.settle([workload]), 'start')
 }
 
+/**
+ * Finds replicated workloads whose settings name a headless Service of their own that lists only ready pods. If the
+ * pods are ready only once they find each other there, none ever becomes ready.
+ */
 function findWorkloadsWithPeers(deployed: DeployedApplication, isInDoubt = hasUnknownStartupTime): WhatIfCandidate[] {
   const { cluster, running } = deployed
   return running.flatMap((workload) => {

@@ -1,4 +1,14 @@
-/** Sends requests during an experiment, and records what happens to each workload's pods. */
+/**
+ * Watches one experiment of the manifest check: sends requests to the Services, and records what happens to each
+ * workload's pods. harm.ts and the rules turn these records into findings.
+ *
+ * For example, a rollout deletes a pod of `web`, which stops listening at once. The monitor logs "Pod web-… on node-1
+ * was deleted" in the history of web, and sends a request straight to that pod a moment later, as a node with outdated
+ * rules would. The request fails, and `stopTraffic` returns it with that deletion as its `change`.
+ *
+ * An experiment calls `startTraffic`, disrupts the cluster, and calls `stopTraffic`. Meanwhile, `observePod` gets each
+ * pod event. A voluntary disruption is a planned one, such as a rollout or a drain, as opposed to the loss of a node.
+ */
 
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { TrafficOutage } from '#machines/container/network/outages'
@@ -25,10 +35,6 @@ const REQUESTS_PER_SECOND = { voluntary: 2, involuntary: 0.5, unaffected: 0.1 }
 export const ENDPOINT_REMOVAL_LAG_MS = PROXY_MIN_SYNC_PERIOD_MS + 100
 /** For a pod that becomes ready, the worst case is the opposite: an idle kube-proxy syncs without waiting. */
 const ENDPOINT_ADDITION_LAG_MS = 250
-
-function getEndpointLagMs({ isStart }: PodChange): number {
-  return isStart ? ENDPOINT_ADDITION_LAG_MS : ENDPOINT_REMOVAL_LAG_MS
-}
 
 /** A request that is sent directly to a pod just after it becomes ready or is deleted. */
 interface DirectPodRequest {
@@ -79,13 +85,11 @@ interface PodChange {
   readonly isStart?: boolean
   readonly isDeletion?: boolean
 }
-/** Formats the first few changes as evidence. */
-export const formatChanges = (changes: readonly PodChange[], limit = 4): string[] =>
-  changes.slice(0, limit).map(({ atMs, text }) => `${formatSimulatedTime(atMs)}: ${text}`)
 
 export interface WorkloadHistory {
   readonly workload: Workload
   readonly pods: Map<string | undefined, Pod>
+  /** The number of serving pods at the start, and after each change of that number. */
   readonly ready: [atMs: number, count: number][]
   /** When each pod became ready, became unready or was deleted. Findings quote this log as evidence. */
   readonly log: PodChange[]
@@ -101,11 +105,6 @@ const RECOVERY_CHECK_REQUESTS = 10
 /** The kubelet gives a container two more seconds after a preStop hook that outlasts the grace period. */
 const KILL_DELAY_MS = 2_000 + ENDPOINT_REMOVAL_LAG_MS
 
-function getLossKind(pod: Pod, isLeaving: boolean): LastPodLoss['kind'] {
-  if (!isLeaving) return 'unready'
-  return getObjectCondition(pod, 'DisruptionTarget')?.reason === 'EvictionByEvictionAPI' ? 'evicted' : 'deleted'
-}
-
 export class Monitor {
   readonly histories: readonly WorkloadHistory[]
   readonly traffic = new Map<TestRequest, Traffic>()
@@ -115,6 +114,7 @@ export class Monitor {
   private readonly directRequests: DirectPodRequest[] = []
   /** The histories by the ID of a workload or ReplicaSet. An object that is created again keeps its ID. */
   private readonly owners = new Map<string | undefined, WorkloadHistory>()
+  /** The traffic through Services that has not been stopped yet. */
   private readonly steady: Traffic[] = []
   private sendsDirectRequests = false
 
@@ -142,15 +142,11 @@ export class Monitor {
     cluster.watch$('pods').subscribe(({ type, object }) => this.observePod(object, type === 'DELETED'))
   }
 
-  findHistory(id: string | undefined): WorkloadHistory | undefined {
-    return this.histories.find(({ workload }) => workload.id === id)
-  }
-
-  /** Whether the workload that sends the requests has itself lost or gained a pod. */
-  private isSenderDisturbed({ sender }: TestRequest): boolean {
-    return (this.findHistory(sender)?.ready.length ?? 0) > 1
-  }
-
+  /**
+   * Starts steady requests to each Service port.
+   *
+   * @param affected The IDs of the workloads that the experiment disrupts.
+   */
   startTraffic(
     requests: readonly TestRequest[],
     affected: readonly string[],
@@ -178,6 +174,10 @@ export class Monitor {
       .map((summary) => ({ ...summary, isOngoing: summary.failed > 0 && this.stillFails(summary.request) }))
   }
 
+  findHistory(id: string | undefined): WorkloadHistory | undefined {
+    return this.histories.find(({ workload }) => workload.id === id)
+  }
+
   /** Whether a Service still fails requests, although each of its workloads has a ready pod. */
   hasFailingService(): boolean {
     // A workload that an upgrade adds or renames has no history.
@@ -191,18 +191,6 @@ export class Monitor {
     )
   }
 
-  private stillFails(request: TestRequest): boolean {
-    if (this.isSenderDisturbed(request) || isInformational(request)) return false
-    const cluster = this.cluster.fork()
-    for (let i = 0; i < RECOVERY_CHECK_REQUESTS; i++) {
-      const { failure } = cluster.request(request.url, asMeasurement(request.options))
-      if (failure === undefined || failure.hop === 'client') continue
-      // The downtime of a dependency is reported for its own workload.
-      if (!isDependencyDown(failure) || !this.histories.some(isDown)) return true
-    }
-    return false
-  }
-
   /** Records the number of serving pods. Call it after a change that the API does not show, such as a power loss. */
   sample(histories = this.histories, loss: LastPodLoss = { kind: 'node-lost' }): void {
     for (const { pods, ready, losses } of histories) {
@@ -213,6 +201,7 @@ export class Monitor {
     }
   }
 
+  /** Merges the failures of the steady and the direct requests to one Service port, in the order of time. */
   summarizeRequests(request: TestRequest): Omit<RequestSummary, 'isOngoing'> {
     const steady = this.traffic.get(request)
     const direct = this.directRequests.filter((each) => each.request === request)
@@ -221,7 +210,7 @@ export class Monitor {
       const period = { startMs, endMs: startMs, durationMs: 0 }
       return lastResult?.failure ? [{ ...lastResult.failure, ...period, failed: 1, workload, change }] : []
     })
-    const others = (steady?.outages ?? []).map((outage) => this.attribute(request, outage, directFailures))
+    const others = (steady?.outages ?? []).map((outage) => this.attributeOutage(request, outage, directFailures))
     // A request that could not leave its own node says nothing about the Service.
     const outages = [...directFailures, ...others]
       .filter(({ hop }) => hop !== 'client')
@@ -235,6 +224,7 @@ export class Monitor {
     }
   }
 
+  /** The ready replicas of each workload and the running total of failed requests to each Service port, over time. */
   get series(): TimeSeries[] {
     const requests = [...this.traffic.keys()].map((request): TimeSeries => {
       const { outages } = this.summarizeRequests(request)
@@ -263,6 +253,24 @@ export class Monitor {
     ]
   }
 
+  /** Whether the workload that sends the requests has itself lost or gained a pod. */
+  private isSenderDisturbed({ sender }: TestRequest): boolean {
+    return (this.findHistory(sender)?.ready.length ?? 0) > 1
+  }
+
+  /** Whether new requests fail too. They are sent on a fork, so that they do not change the experiment. */
+  private stillFails(request: TestRequest): boolean {
+    if (this.isSenderDisturbed(request) || isInformational(request)) return false
+    const cluster = this.cluster.fork()
+    for (let i = 0; i < RECOVERY_CHECK_REQUESTS; i++) {
+      const { failure } = cluster.request(request.url, asMeasurement(request.options))
+      if (failure === undefined || failure.hop === 'client') continue
+      // The downtime of a dependency is reported for its own workload.
+      if (!isDependencyDown(failure) || !this.histories.some(isDown)) return true
+    }
+    return false
+  }
+
   /**
    * Starts requests that stop when the sending pod ends, so that a restart of the client is not blamed on the Service.
    */
@@ -283,7 +291,7 @@ export class Monitor {
    * the last pod that failed a direct request, or else for the last pod whose readiness changed.
    * The change counts as the cause only during that pod's grace period or start-up.
    */
-  private attribute(
+  private attributeOutage(
     request: TestRequest,
     outage: TrafficOutage,
     directFailures: readonly FailedRequests[],
@@ -317,6 +325,7 @@ export class Monitor {
     return { ...outage, workload, change: isRecent || isStillStarting ? change : undefined }
   }
 
+  /** Adds a pod event to the history of the pod's workload, and sends direct requests if the pod has come or gone. */
   private observePod(pod: Pod, isDeleted: boolean): void {
     const { cluster } = this
     const { uid, name } = pod.metadata
@@ -327,11 +336,11 @@ export class Monitor {
       history.pods.delete(uid)
       history.deleted.push(pod)
     } else history.pods.set(uid, pod)
-    const [wasServing, serves] = [
-      previous !== undefined && isServing(cluster, previous),
-      !isDeleted && isServing(cluster, pod),
-    ]
-    if (isDeleted || (serves && !wasServing && countRestarts(pod) === 0)) this.lastProgressMs = cluster.now
+    const wasServing = previous !== undefined && isServing(cluster, previous)
+    const serves = !isDeleted && isServing(cluster, pod)
+    // A crash-looping pod becomes ready again and again, which is no progress.
+    const hasStartedCleanly = serves && !wasServing && countRestarts(pod) === 0
+    if (isDeleted || hasStartedCleanly) this.lastProgressMs = cluster.now
     const disruption = getObjectCondition(pod, 'DisruptionTarget')
     if (disruption?.status === 'True' && getObjectCondition(previous, 'DisruptionTarget')?.status !== 'True')
       history.disturbances.push({ pod, reason: disruption.reason ?? '', message: disruption.message ?? '' })
@@ -339,7 +348,8 @@ export class Monitor {
       history.disturbances.push({ pod, reason: 'Restarted', message: 'a container restarted' })
     if (serves === wasServing) return
     const isLeaving = isDeleted || isTerminating(pod)
-    const verb = serves ? 'became ready' : isLeaving ? 'was deleted' : 'became unready'
+    const lossVerb = isLeaving ? 'was deleted' : 'became unready'
+    const verb = serves ? 'became ready' : lossVerb
     const change = {
       atMs: cluster.now,
       text: `Pod ${name} on ${pod.spec.nodeName} ${verb}`,
@@ -373,6 +383,19 @@ export class Monitor {
     }
   }
 }
+
+function getEndpointLagMs({ isStart }: PodChange): number {
+  return isStart ? ENDPOINT_ADDITION_LAG_MS : ENDPOINT_REMOVAL_LAG_MS
+}
+
+function getLossKind(pod: Pod, isLeaving: boolean): LastPodLoss['kind'] {
+  if (!isLeaving) return 'unready'
+  return getObjectCondition(pod, 'DisruptionTarget')?.reason === 'EvictionByEvictionAPI' ? 'evicted' : 'deleted'
+}
+
+/** Formats the first few changes as evidence. */
+export const formatChanges = (changes: readonly PodChange[], limit = 4): string[] =>
+  changes.slice(0, limit).map(({ atMs, text }) => `${formatSimulatedTime(atMs)}: ${text}`)
 
 /** The total time for which a workload had no serving pod. */
 export const measureDowntimeMs = ({ ready }: WorkloadHistory, nowMs: number): number =>

@@ -1,4 +1,13 @@
-/** Rules for downtime, and for requests that fail while pods start and stop. */
+/**
+ * The rules of the manifest check that explain downtime, and requests that fail while pods start and stop.
+ *
+ * An experiment only observes *harm*, such as that a workload had no serving pod for a while. Each rule looks for one
+ * cause. For example, if a drain evicts both replicas of `web` from the same node, `colocatedReplicas` explains that
+ * downtime, and advises spreading them.
+ *
+ * The rules are independent, and their order does not matter. If several explain the same harm, `supersedes` says which
+ * one is reported. rule.ts describes the fields of a rule, and index.ts collects the exports of this file.
+ */
 
 import { closesListenerOnTerm } from '#machines/container/behaviour'
 import type { Deployment, Pod, StatefulSet } from '#protocol/objects'
@@ -91,16 +100,17 @@ export const singleReplica = defineRule({
     findDowntimesFromPodRemoval(observation).flatMap(
       ({ harm, target }): (Detection & { readonly target: Workload })[] => {
         const { cluster } = getInput(observation)
-        const shrinks = getDesiredReplicas(target) > 1
+        const hasSeveralReplicas = getDesiredReplicas(target) > 1
         // An autoscaler may scale the workload down to one pod, and losing that pod is the same as losing all pods.
         const losesIdlePod = observation.job.experiment === 'pod-loss' && getFewestReplicas(cluster, target) === 1
-        if (shrinks && !losesIdlePod) return []
-        const isBound = !shrinks && listExclusiveVolumes(cluster, target).length > 0
-        if (isBound || !expectsHighAvailability(observation, target)) {
-          const message = `${harm.message}; ${isBound ? 'its claim allows only one replica' : 'it has one replica'}`
-          return [{ harm, target, severity: 'info', message }]
+        if (hasSeveralReplicas && !losesIdlePod) return []
+        const isLimitedByClaim = !hasSeveralReplicas && listExclusiveVolumes(cluster, target).length > 0
+        if (isLimitedByClaim || !expectsHighAvailability(observation, target)) {
+          const reason = isLimitedByClaim ? 'its claim allows only one replica' : 'it has one replica'
+          return [{ harm, target, severity: 'info', message: `${harm.message}; ${reason}` }]
         }
-        const message = `${shrinks ? 'its autoscaler returns it to 1 replica when it is idle, and ' : ''}${harm.message}`
+        const scaleDown = hasSeveralReplicas ? 'its autoscaler returns it to 1 replica when it is idle, and ' : ''
+        const message = `${scaleDown}${harm.message}`
         const hasOwnVolumes = (target.object as StatefulSet).spec.volumeClaimTemplates?.length
         return [{ harm, target, message, fix: hasOwnVolumes ? REPLICATION_ADVICE : undefined }]
       },
@@ -111,6 +121,7 @@ export const singleReplica = defineRule({
 
 const getRevision = ({ metadata: { labels = {} } }: Pod) =>
   labels['pod-template-hash'] ?? labels['controller-revision-hash']
+/** Whether the workload has had pods of more than one revision, which shows a rollout. */
 const hasNewTemplate = ({ pods, deleted }: WorkloadHistory): boolean =>
   new Set([...pods.values(), ...deleted].map(getRevision)).size > 1
 
@@ -157,6 +168,7 @@ export const colocatedReplicas = defineRule({
   fix: 'Spread the replicas with topologySpreadConstraints, and add a PodDisruptionBudget.',
 })
 
+/** Whether a PodDisruptionBudget requires at least one of the workload's pods to stay healthy. */
 const hasEffectiveDisruptionBudget = (cluster: ClusterView, { pods }: Workload): boolean =>
   pods.flatMap((pod) => listDisruptionBudgets(cluster, pod)).some(({ status }) => status?.desiredHealthy)
 
@@ -326,6 +338,7 @@ export const droppedRequests = defineRule({
   fix: 'Sleep in a preStop hook, so that the pod leaves the Service before it stops.',
   patches({ harm, target, isStart }) {
     const patches = isStart ? [] : [...addPreStopSleep(target), ...extendGracePeriod(target)]
+    // A reset cuts off a request in progress, so a longer grace period is tried first.
     return harm.first.error === 'reset' ? patches.toReversed() : patches
   },
 })

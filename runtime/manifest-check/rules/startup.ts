@@ -1,4 +1,14 @@
-/** Rules for scheduled pods that do not start, become ready or keep running. */
+/**
+ * The rules of the manifest check that explain why a scheduled pod does not start, become ready or keep running.
+ *
+ * An experiment only observes that a workload is *stuck*, and collects the reasons that its pods and Events show. Each
+ * rule looks for one cause. For example, a container that exceeds its memory limit shows `OOMKilled` and
+ * `CrashLoopBackOff`. Both `outOfMemory` and `containerCrash` match, and only the first is reported, because it
+ * `supersedes` the second.
+ *
+ * The order of the rules does not matter. rule.ts describes their fields, and index.ts collects the exports of this
+ * file.
+ */
 
 import { API_SERVICE_KEY, toServiceEnvVars } from '#machines/node/kubelet/pod/service-env'
 import { getDisabledVolumeError } from '#machines/node/kubelet/pod/sync-pod'
@@ -171,14 +181,17 @@ export const containerCrash = defineRule({
       : [],
 })
 
+/**
+ * Reports the workloads that did become ready in the first deployment, but only after their containers had restarted.
+ */
 function findEarlyRestarts({ before }: ObservationWithHarms): Detection[] {
   return before.workloads.flatMap((workload) => {
     const count = workload.pods.reduce((sum, pod) => sum + countRestarts(pod), 0)
-    const hasFailed = [
+    const failedIds = [
       ...listFacts(before, 'stuck').map(({ id }) => id),
       ...listFacts(before, 'failed-hook').map(({ object }) => object),
     ]
-    if (count === 0 || hasFailed.includes(workload.id)) return []
+    if (count === 0 || failedIds.includes(workload.id)) return []
     return {
       property: 'ready',
       severity: 'warning',
@@ -206,7 +219,8 @@ function describeRestarts(observation: ObservationWithHarms, harm: Harm<'disturb
   const { workload, disturbances = [] } = histories.find((each) => each.workload.id === harm.object) ?? {}
   const isNew = ({ metadata }: Pod) => !workload?.pods.some((each) => each.metadata.uid === metadata.uid)
   const restarted = disturbances.filter(({ reason }) => reason === 'Restarted').map(({ pod }) => pod)
-  if (isStuck || !restarted.every((pod) => isNew(pod) && hasExitedOnCall(after, pod))) return { harm }
+  const hasOnlyWaitedForDependency = !isStuck && restarted.every((pod) => isNew(pod) && hasExitedOnCall(after, pod))
+  if (!hasOnlyWaitedForDependency) return { harm }
   return {
     harm,
     severity: 'warning',
@@ -234,11 +248,11 @@ export const containerRestarts = defineRule({
 /** The commands that must succeed before the pod is ready. */
 function listReadinessCommands(pod: Pod): string[] {
   const { containers, initContainers = [] } = pod.spec
-  const isRunning = ({ name }: { readonly name: string }) =>
+  const isUnfinished = ({ name }: { readonly name: string }) =>
     getContainerStatuses(pod).some((each) => each.name === name && each.state?.terminated?.exitCode !== 0)
   return [
     ...containers.flatMap(({ readinessProbe }) => readinessProbe?.exec?.command ?? []),
-    ...initContainers.filter(isRunning).flatMap(getArguments),
+    ...initContainers.filter(isUnfinished).flatMap(getArguments),
   ]
 }
 
