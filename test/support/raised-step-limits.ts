@@ -277,7 +277,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     reason: "The case is a user's test as it was written, which covers hours or many seeds.",
   },
   {
-    file: 'test/integration/library/components.test.ts',
+    file: 'test/integration/runtime/testing/engine/loops/actor-loops.test.ts',
     tests: /keeps creating objects/,
     steps: 40_000,
     reason: 'The actor has to reach the limit that stops it.',

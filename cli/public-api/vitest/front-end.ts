@@ -7,8 +7,7 @@ import {
   monitorQueriedNames,
   monitorTrafficSenders,
 } from '#runtime/testing/engine/monitors/monitors'
-import { monitorActorLoops } from '#runtime/testing/engine/monitors/spawned-actors'
-import { monitorWriteLoops } from '#runtime/testing/engine/monitors/write-loops'
+import { monitorActorLoops, monitorWriteLoops } from '#runtime/testing/engine/monitors/spawned-actors'
 import { endOnEarlierRefusal } from '#runtime/testing/engine/real-cluster'
 import { monitorDroppedCalls } from '#runtime/testing/engine/warnings/dropped-calls'
 import { monitorGuessedPeers } from '#runtime/testing/engine/warnings/guessed-peers'

@@ -17,8 +17,7 @@ import {
   monitorTraffic,
   monitorUserCode,
 } from './monitors/monitors.ts'
-import { monitorActorCalls, monitorActorLoops } from './monitors/spawned-actors.ts'
-import { monitorWriteLoops } from './monitors/write-loops.ts'
+import { monitorActorCalls, monitorActorLoops, monitorWriteLoops } from './monitors/spawned-actors.ts'
 import { confirmConnection, endOnEarlierRefusal, finishRealTraffic } from './real-cluster.ts'
 import type { Monitor, RunContext } from './run-context.ts'
 import { createScriptScope } from './script/script-scope.ts'
