@@ -156,7 +156,7 @@ function formatCalls(calls: readonly DependencyCall[]): string {
 
 /** Returns why a container has not answered, given what has happened to one of its calls. */
 export function toDependencyCause(call: DependencyCall, failure: RequestFailure): FailureCause {
-  const { hop, reason, policies, object, refusedPort, faultId } = failure
+  const { hop, reason, policies, object, refusedPort, missingRule, faultId } = failure
   const last: DependencyFailure = failure.dependency ?? { calls: [], hop, reason, ...(policies && { policies }) }
   const calls = [call, ...last.calls]
   return {
@@ -165,6 +165,7 @@ export function toDependencyCause(call: DependencyCall, failure: RequestFailure)
     dependency: { ...last, calls },
     ...(object !== undefined && { object }),
     ...(refusedPort !== undefined && { refusedPort }),
+    ...(missingRule !== undefined && { missingRule }),
     ...(faultId !== undefined && { faultId }),
   }
 }

@@ -7,6 +7,7 @@ import type { DnsRecord, DnsRecordType, ResolverConfig } from '#protocol/network
 import type {
   DependencyFailure,
   HttpMessage,
+  MissingProxyRule,
   NetworkHop,
   NetworkHopKind,
   Packet,
@@ -77,6 +78,12 @@ export interface RequestFailure {
   readonly object?: string
   /** The port, if the request or a call to a dependency failed because nothing was listening on it. */
   readonly refusedPort?: number
+  /**
+   * Set if the request, a call to a dependency or a DNS query failed because of what kube-proxy's rules lacked.
+   *
+   * @internal
+   */
+  readonly missingRule?: MissingProxyRule
   /** The request's host, path and other details, if it failed because the ingress controller had no rule for it. */
   readonly unrouted?: {
     readonly host: string

@@ -37,8 +37,7 @@ export function routeConnection(
   const ranges = kind === 'loadbalancer IP' ? service.sourceRanges : []
   if (ranges.length > 0 && !ranges.some((range) => isIpInCidr(range, sourceIp)))
     return fail(frontend, 'dropped', `${sourceIp} is not in the loadBalancerSourceRanges of Service ${service.name}`)
-  if (!service.hasAnyEndpoints)
-    return fail(frontend, 'refused', describeMissingEndpoints(service.name, service.missingTargetPort))
+  if (!service.hasAnyEndpoints) return rejectWithoutEndpoints(frontend)
   const endpoints = listUsableEndpoints(tables, frontend, sourceIp)
   if (endpoints.length === 0) {
     const policy = kind === 'cluster IP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
@@ -59,6 +58,13 @@ function findFrontend(tables: ProxyTables, connection: Connection): ServiceFront
   return find(destinationIp) ?? (nodePort && getNodePortIps(tables).includes(destinationIp) ? nodePort : undefined)
 }
 
+function rejectWithoutEndpoints(frontend: ServiceFrontend): PacketFailure {
+  const { name, missingTargetPort } = frontend.service
+  const failure = fail(frontend, 'refused', describeMissingEndpoints(name, missingTargetPort))
+  // If the pods lack the named port, the Service is wrong, and no later sync of the rules adds an endpoint.
+  return missingTargetPort === undefined ? { ...failure, missingRule: { kind: 'endpoints' } } : failure
+}
+
 function rejectUnknownServiceAddress(
   { rules, serviceCIDR, mode, nodeIP }: ProxyTables,
   { destinationIp, port, protocol }: Connection,
@@ -70,6 +76,7 @@ function rejectUnknownServiceAddress(
       kind: 'dropped',
       hop: 'service',
       reason: `the node ${nodeIP} has no rule for the Service IP ${destinationIp}`,
+      missingRule: { kind: 'service-ip', ip: destinationIp },
     }
   const [name] = other.service.name.split(':')
   return fail(other, mode === 'iptables' ? 'dropped' : 'refused', `Service ${name} has no port ${port}/${protocol}`)

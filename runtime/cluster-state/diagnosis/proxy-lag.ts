@@ -11,10 +11,11 @@ export const PROXY_LAG_HINT =
 
 /** Whether the request has found no endpoint of the Service, or not even its address, in the rules of a node. */
 export function lacksProxyRule(failure: RequestFailure, { metadata, spec }: Service): boolean {
-  const { hop, reason } = failure.dependency ?? failure
-  if (hop !== 'service' || failure.faultId !== undefined) return false
-  if (reason.endsWith(`has no rule for the Service IP ${spec.clusterIP}`)) return true
-  return failure.object === formatObjectId('Service', metadata) && reason.endsWith('has no ready endpoints')
+  const { missingRule } = failure
+  const { hop } = failure.dependency ?? failure
+  if (missingRule === undefined || hop !== 'service' || failure.faultId !== undefined) return false
+  if (missingRule.kind === 'service-ip') return missingRule.ip === spec.clusterIP
+  return failure.object === formatObjectId('Service', metadata)
 }
 
 /** Finds the Service for which the request has found no rule, if nothing is wrong with that Service in the API. */

@@ -5,6 +5,7 @@ import { routeConnection } from '#machines/node/kube-proxy/route'
 import { EMPTY_PROXY_RULES, replaceServiceRules } from '#machines/node/kube-proxy/rules'
 import type { Connection } from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
+import type { MissingProxyRule, PacketFailure } from '#protocol/packet'
 
 const netfilterConfig: NetfilterConfig = {
   mode: 'iptables',
@@ -227,3 +228,29 @@ test('rules do not depend on the order of slices and endpoints', () => {
     replaceServiceRules(EMPTY_PROXY_RULES, 'px/web', service(), slices, topology).byFrontend.toJSON()
   expect(rules(slice(endpoint(2)), slice(endpoint(1)))).toEqual(rules(slice(endpoint(1), endpoint(2))))
 })
+
+test.each<[string, Service, string, number, MissingProxyRule | undefined]>([
+  ['no rule for the address', service(), '10.96.99.99', 80, { kind: 'service-ip', ip: '10.96.99.99' }],
+  ['no ready endpoint', service(), '10.96.4.1', 80, { kind: 'endpoints' }],
+  ['no such port', service(), '10.96.4.1', 81, undefined],
+  [
+    'no pod with the target port',
+    service({ selector: { app: 'web' }, ports: [{ name: 'admin', port: 80, targetPort: 'admin' }] }),
+    '10.96.4.1',
+    80,
+    undefined,
+  ],
+])(
+  'the failure of a connection that finds %s tells whether a rule was missing',
+  (_, definition, ip, port, expected) => {
+    const slices = [slice(endpoint(1, { conditions: { ready: false } }))]
+    const rules = replaceServiceRules(EMPTY_PROXY_RULES, 'px/web', definition, slices, topology)
+    const tables = { ...netfilterConfig, ...EMPTY_BALANCER_STATE, rules }
+    const failure = routeConnection(tables, connectionTo(ip, port), {
+      at: 0,
+      seed: 1,
+      connectionId: '',
+    }) as PacketFailure
+    expect([failure.hop, failure.missingRule]).toEqual(['service', expected])
+  },
+)
