@@ -16,7 +16,7 @@ const command = new Command('npm run mutate --')
   .option('--since <ref>', 'the branch or commit to compare with', 'main')
   .option(
     '--tests <globs...>',
-    'the test files (default: the tests of the same folders in test/unit and test/integration)',
+    'the test files (default: the tests of the same folders and their parents in test/unit and test/integration)',
   )
   .parse()
 const flags = command.opts()
@@ -28,11 +28,15 @@ function listChangedSources(): string[] {
   return [...changed, ...untracked].filter((file) => SOURCE_FILE.test(file))
 }
 
-/** Returns a glob for the unit and integration tests of the closest folder that either mirrors. */
-function findNearestTests(file: string): string {
+/**
+ * Returns globs for the unit and integration tests of the closest folder that either mirrors. The tests that lie directly
+ * in its parent count too, because they test several folders together, as actor-system.test.ts does.
+ */
+function findNearestTests(file: string): string[] {
   let folder = posix.dirname(file)
   while (!existsSync(`test/unit/${folder}`) && !existsSync(`test/integration/${folder}`)) folder = posix.dirname(folder)
-  return `test/{unit,integration}/${folder}/**/!(*.soak).test.ts`
+  const folders = folder.includes('/') ? [`${folder}/**`, posix.dirname(folder)] : [`${folder}/**`]
+  return folders.map((each) => `test/{unit,integration}/${each}/!(*.soak).test.ts`)
 }
 
 const files = command.args.length > 0 ? command.args : listChangedSources()
@@ -40,6 +44,6 @@ if (files.length === 0) command.error(`No source file differs from ${flags.since
 if (Number.parseInt(process.versions.node, 10) < 22) command.error('StrykerJS needs Node.js 22 or later.')
 if (!existsSync(STRYKER)) execSync('npm ci --prefix .ci/stryker --ignore-scripts', { stdio: 'inherit' })
 
-const env = { ...process.env, ORRERY_MUTATION_TESTS: JSON.stringify(flags.tests ?? files.map(findNearestTests)) }
+const env = { ...process.env, ORRERY_MUTATION_TESTS: JSON.stringify(flags.tests ?? files.flatMap(findNearestTests)) }
 const args = [STRYKER, 'run', 'test/mutation/stryker.config.js', '--mutate', files.join(',')]
 process.exit(spawnSync(process.execPath, args, { env, stdio: 'inherit' }).status ?? 1)
