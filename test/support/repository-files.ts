@@ -7,10 +7,15 @@ const REPOSITORY_ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
 export const readText = (path: string): string => readFileSync(join(REPOSITORY_ROOT, path), 'utf8')
 
-export const listFiles = (directory: string, { recursive = true } = {}): string[] =>
-  readdirSync(join(REPOSITORY_ROOT, directory), { recursive, withFileTypes: true })
+/** @throws If the folder is missing or has no files, because a check of all its files would then pass on nothing. */
+export function listFiles(directory: string, { recursive = true } = {}): string[] {
+  const files = readdirSync(join(REPOSITORY_ROOT, directory), { recursive, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => relative(REPOSITORY_ROOT, join(parentPath, name)).replaceAll('\\', '/'))
+  if (files.length === 0)
+    throw new Error(`The folder ${directory} has no files. If they have moved, list the new folder.`)
+  return files
+}
 
 /** Lists the project's own files, without dependencies and build output. It needs no Git checkout. */
 export const listProjectFiles = (): string[] => [
