@@ -3,13 +3,13 @@ import { SortedMap } from '#actor-model/base/sorted-map'
 import { TimestampTranslator } from '#cli/testing/operator/timestamps'
 import type { ApiResponse } from '#protocol/api'
 
-const virtual = (time: string): string => `2026-01-01T00:${time}Z`
+const simulated = (time: string): string => `2026-01-01T00:${time}Z`
 const real = (time: string): string => `2030-06-01T12:${time}Z`
 
 let nowMs = Date.parse(real('10:00'))
-const translator = new TimestampTranslator(Date.parse(virtual('01:00')), () => nowMs)
+const translator = new TimestampTranslator(Date.parse(simulated('01:00')), () => nowMs)
 nowMs += 2_000
-translator.advance(Date.parse(virtual('20:00')))
+translator.advance(Date.parse(simulated('20:00')))
 nowMs += 5_000
 
 const translate = (fields: object, includesStatus = true) =>
@@ -17,11 +17,11 @@ const translate = (fields: object, includesStatus = true) =>
 
 const pod = {
   metadata: {
-    creationTimestamp: virtual('00:20'),
-    deletionTimestamp: virtual('19:30'),
+    creationTimestamp: simulated('00:20'),
+    deletionTimestamp: simulated('19:30'),
     deletionGracePeriodSeconds: 30,
   },
-  status: { conditions: [{ lastTransitionTime: virtual('15:00') }] },
+  status: { conditions: [{ lastTransitionTime: simulated('15:00') }] },
 }
 const translated = {
   metadata: { creationTimestamp: real('09:20'), deletionTimestamp: real('10:32'), deletionGracePeriodSeconds: 30 },
