@@ -1,4 +1,17 @@
-/** The fault injection API, `cluster.faults`. Every fault is recorded, so runs with faults can be replayed. */
+/**
+ * The fault injection API, `cluster.faults`. A shorthand only builds a fault, so these two calls inject the same one:
+ *
+ *     faults.powerOff('node-1')
+ *     faults.inject({ kind: 'power', host: 'node-1' })
+ *
+ * Both end in the method `schedule`, which parses the fault, checks that its targets exist, and sends it to the actor
+ * system as an operation. The system records operations, so a replay repeats the fault. The injector itself changes
+ * nothing in the cluster: `scheduler.ts` receives the operation, and starts and ends the fault. Methods that undo a
+ * fault, such as `powerOn`, end in `repair`.
+ *
+ * A fault's *owner* is `'script'` if the user's test has injected it, and `'generated'` if the simulator has chosen it,
+ * at random or in a search. A missing target is an error only in the test's own faults.
+ */
 
 import * as v from 'valibot'
 import type { Address } from '#actor-model/contract'
@@ -70,36 +83,6 @@ const injectOptionsSchema = closedObject(
   { duration: MOVE_INTO_FAULT, start: MOVE_INTO_FAULT, namespace: MOVE_INTO_FAULT },
 )
 
-const TIMING_ADVICE =
-  "To give a fault a start or a duration, use faults.inject, as in faults.inject({ kind: 'power', host: 'node-1', duration: '1m' })"
-
-function requireOptions<Options extends object>(method: string, options: Options): Options {
-  if (typeof options === 'object') return options
-  throw new UsageError(`faults.${method} takes its options as an object. ${TIMING_ADVICE}`)
-}
-
-/** Refuses the fields of a fault, such as `duration`, that are no options of its method. */
-function parseMethodOptions(method: string, options: NamespaceOptions): NamespaceOptions {
-  const unknown = Object.keys(requireOptions(method, options)).find((name) => name !== 'namespace')
-  if (unknown === 'count' && (method === 'crash' || method === 'pause'))
-    throw new UsageError(
-      `faults.${method} has only the option namespace, and no "count". For several pods, use faults.inject, as in faults.inject({ kind: '${method}', pods: 'deployment/web', count: 'all' })`,
-    )
-  if (unknown !== undefined)
-    throw new UsageError(`faults.${method} has only the option namespace, and no "${unknown}". ${TIMING_ADVICE}`)
-  return options.namespace === undefined ? {} : { namespace: options.namespace }
-}
-
-/** Also true for an old spelling of a selector, which the schema of the fault refuses with its cure. */
-const hasSelector = (value: unknown): boolean =>
-  isRecord(value) && Object.keys(value).some((key) => key in selectorEntries || key in SELECTOR_CURES)
-
-/** Where types are not checked, `powerOff('node-1', { duration: '1m' })` would silently last for ever. */
-function rejectTimingArgument(method: string, args: IArguments, count: number): void {
-  if (args[count] === undefined) return
-  throw new UsageError(`faults.${method} acts at once, and takes no further argument. ${TIMING_ADVICE}`)
-}
-
 /**
  * Injects faults into a cluster, as `cluster.faults` or as `faults` in a scenario. `inject` takes every kind of fault,
  * and returns a handle whose `stop()` ends the fault. The other methods are shorthands for common faults. See
@@ -123,6 +106,7 @@ function rejectTimingArgument(method: string, args: IArguments, count: number): 
  */
 export class FaultInjector {
   static {
+    // The error for an unknown member must not suggest these private ones.
     const internal = [
       'advance',
       'awaitPrecondition',
@@ -193,23 +177,30 @@ export class FaultInjector {
     return this.schedule(fault, owner)
   }
 
+  /** Parses and checks a fault, and sends it to the fault scheduler. Every injection goes through this method. */
   private schedule(fault: FaultInput, owner: FaultOwner): FaultHandle {
     const parsed = resolveResourceAlias(this.cluster, parseFaultInput(fault, this.cluster))
     this.awaitPrecondition(() => this.requireFutureStart(parsed))
     const trigger = getTrigger(parsed)
     const start = trigger && { ...trigger, request: resolveResourceAlias(this.cluster, trigger.request) }
     const resolved = start === undefined ? parsed : { ...parsed, start }
-    if (owner === 'script') this.awaitStart(resolved)
-    const isChecked = owner === 'script' && this.check(resolved)
-    if (isChecked && resolved.start === undefined) this.requireRunningTarget(resolved)
+    const isScripted = owner === 'script'
+    if (isScripted) {
+      this.awaitStart(resolved)
+      const hasTargets = this.check(resolved)
+      if (hasTargets && resolved.start === undefined) this.requireRunningTarget(resolved)
+    }
     this.send({ type: 'inject', fault: resolved, owner })
     const readEntry = () =>
       listScheduledFaults(this.system).findLast((entry) => entry.original === resolved) as ScheduledFault
-    // A fault also follows the watches that it holds, but those never end.
+    // A fault such as `delete` sends a request of its own, and the test waits for the answer. A fault also follows the
+    // watches that it holds, but those never end.
     const isAnswered = () => !readEntry().followed.some(({ client }) => client === FAULT_CLIENT)
-    if (owner === 'script' && !isAnswered()) this.advance(isAnswered, RESPONSE_WAIT_MS)
-    if (owner === 'script' && readEntry().startedAtMs !== undefined && getFaultBehaviour(resolved).awaitsReactions)
-      this.advance(() => this.system.due !== this.system.now, 0)
+    if (isScripted && !isAnswered()) this.advance(isAnswered, RESPONSE_WAIT_MS)
+    const awaitsReactions =
+      isScripted && readEntry().startedAtMs !== undefined && getFaultBehaviour(resolved).awaitsReactions
+    // This runs the events of the present instant, and lets no simulated time pass.
+    if (awaitsReactions) this.advance(() => this.system.due !== this.system.now, 0)
     return this.createHandle(readEntry())
   }
 
@@ -356,6 +347,7 @@ export class FaultInjector {
     return { ...(isHost(sender) ? { from: sender } : { pods: sender }), to: normalizeLinkEnd(call, to, this.cluster) }
   }
 
+  /** Decides whether a name means a process, as `etcd/cp-2` does, or pods, as `deployment/web` does. */
   private toTarget(target: Address | PodReference, options: unknown): { process: Address } | { pods: PodReference } {
     // A component has no namespace. With one, `deploymnt/web` is a misspelt workload, and the error is about its kind.
     const hasNamespace = Object(options).namespace !== undefined
@@ -378,6 +370,7 @@ export class FaultInjector {
     } catch (error) {
       // The pods may be there by the start. If they are not, the fault has a `problem` then.
       if (error instanceof UnknownNameError && 'pods' in fault && fault.start !== undefined) return false
+      // Outside a test, nothing judges the name later, so only the host that joins next may be unknown.
       if (listener === undefined && fault.start !== undefined && isAboutNextHost(error, this.cluster)) return false
       if (listener === undefined || !isMissingTarget(error)) throw error
       if (!this.mayMatchElsewhere(fault, error)) throw error
@@ -479,6 +472,7 @@ export class FaultInjector {
     })
   }
 
+  /** Ends those of the test's own active faults that match. */
   private endScripted(matches: (state: FaultState) => boolean): void {
     for (const handle of this.list())
       if (handle.owner === 'script' && handle.status === 'active' && matches(handle)) handle.stop()
@@ -527,3 +521,33 @@ export class FaultInjector {
 }
 
 const HANDLE_PROTOTYPE = refuseUnknownMembers({}, 'the handle of a fault', { cures: { end: 'Write stop().' } })
+
+const TIMING_ADVICE =
+  "To give a fault a start or a duration, use faults.inject, as in faults.inject({ kind: 'power', host: 'node-1', duration: '1m' })"
+
+function requireOptions<Options extends object>(method: string, options: Options): Options {
+  if (typeof options === 'object') return options
+  throw new UsageError(`faults.${method} takes its options as an object. ${TIMING_ADVICE}`)
+}
+
+/** Refuses the fields of a fault, such as `duration`, that are no options of its method. */
+function parseMethodOptions(method: string, options: NamespaceOptions): NamespaceOptions {
+  const unknown = Object.keys(requireOptions(method, options)).find((name) => name !== 'namespace')
+  if (unknown === 'count' && (method === 'crash' || method === 'pause'))
+    throw new UsageError(
+      `faults.${method} has only the option namespace, and no "count". For several pods, use faults.inject, as in faults.inject({ kind: '${method}', pods: 'deployment/web', count: 'all' })`,
+    )
+  if (unknown !== undefined)
+    throw new UsageError(`faults.${method} has only the option namespace, and no "${unknown}". ${TIMING_ADVICE}`)
+  return options.namespace === undefined ? {} : { namespace: options.namespace }
+}
+
+/** Also true for an old spelling of a selector, which the schema of the fault refuses with its cure. */
+const hasSelector = (value: unknown): boolean =>
+  isRecord(value) && Object.keys(value).some((key) => key in selectorEntries || key in SELECTOR_CURES)
+
+/** Where types are not checked, `powerOff('node-1', { duration: '1m' })` would silently last for ever. */
+function rejectTimingArgument(method: string, args: IArguments, count: number): void {
+  if (args[count] === undefined) return
+  throw new UsageError(`faults.${method} acts at once, and takes no further argument. ${TIMING_ADVICE}`)
+}

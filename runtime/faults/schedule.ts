@@ -1,4 +1,17 @@
-/** The schedule of faults. It is part of the actor system's state, so it forks, rewinds and replays with the system. */
+/**
+ * The schedule of faults: one entry for each fault that has been injected, and the methods that start and end a fault.
+ *
+ * An entry goes from `pending` through `active` to `ended`. For `{ kind: 'power', host: 'node-1', duration: '1m' }`:
+ *
+ * 1. `add` stores the pending entry.
+ * 2. `activate` asks the fault's kind for its effects, applies them, and sets a timer for the end. Here there is one
+ *    effect, with the target `power node-1`.
+ * 3. A minute later, `deactivate` reverts the effect. The effect is told which other faults still act on its target, so
+ *    that the node stays off until the last of them ends.
+ *
+ * `scheduler.ts` calls these methods. The entries are immutable, and are stored in the actor system's state, so they
+ * fork, rewind and replay with the system.
+ */
 
 import type { EventObject } from 'xstate'
 import { type Address, getAddressHost } from '#actor-model/contract'
@@ -97,7 +110,9 @@ export interface ScheduledFault extends FaultState {
   readonly effects: readonly ActiveEffect[]
   /** The targets of the effects with which the fault has started, such as `power node-1`. They remain after its end. */
   readonly targets?: readonly string[]
+  /** The calls and streams whose responses the fault sees. */
   readonly followed: readonly OpenExchange[]
+  /** The messages that the fault is holding back. */
   readonly withheld: readonly {
     readonly item: EventQueueItem
     readonly request: EventObject
@@ -148,9 +163,14 @@ function isCancelledPlan(entry: FaultState | undefined, nowMs: number): boolean 
   return entry.status === 'ended' && entry.startsAtMs > nowMs
 }
 
+/** Whether a fault has an effect that only a later message reveals, and no such message has come yet. */
 export const isWaitingToShow = ({ injected, effects }: ScheduledFault): boolean =>
   injected === 0 && effects.some(({ effect }) => effect.isShownBy !== undefined)
 
+/**
+ * Whether the fault scheduler has to see each message for this fault. If no fault needs that, the system skips the
+ * call.
+ */
 function needsMessages(entry: ScheduledFault): boolean {
   const { status, fault, followed } = entry
   if (status === 'pending') return getAnyTrigger(fault) !== undefined
@@ -160,17 +180,6 @@ function needsMessages(entry: ScheduledFault): boolean {
 function actsOnMessages(fault: Fault): boolean {
   const { interceptor, onLocalMessage } = getFaultBehaviour(fault)
   return interceptor !== undefined || onLocalMessage !== undefined
-}
-
-/** Returns whether a fault also applies to pods that are created later, and so stays active without a target. */
-const coversLaterPods = (fault: Fault): boolean =>
-  'count' in fault && fault.count === 'all' && getFaultBehaviour(fault).replan !== undefined
-
-const actsAtOnce = (effects: readonly FaultEffect[]): boolean => effects.some(({ isShownBy }) => !isShownBy)
-
-function addPods(pods: FaultState['pods'], effects: readonly FaultEffect[]): FaultState['pods'] {
-  const added = effects.flatMap(({ pod }) => (pod === undefined ? [] : toPodName(objectKey(pod))))
-  return added.length === 0 ? pods : [...new Set([...(pods ?? []), ...added])]
 }
 
 /** Reads and changes the schedule of one cluster. It has no state of its own. */
@@ -230,6 +239,8 @@ export class FaultSchedule {
     if (hasNoTarget && !coversLaterPods(fault)) return this.update(id, { status: 'ended' })
     const isGenerated = owner === 'generated'
     if (isGenerated && this.powersOffSparedHost(planned)) return this.update(id, { status: 'ended' })
+    // A fault that waits for a message is counted as injected only when that message comes.
+    const isCountedLater = actsOnMessages(fault) || definition.findRejection !== undefined || !actsAtOnce(planned)
     const endsAtMs = getEndMs(fault, now)
     const pods = addPods(undefined, planned)
     this.update(id, {
@@ -238,7 +249,7 @@ export class FaultSchedule {
       endsAtMs,
       rank: (this.active.at(-1)?.rank ?? 0) + 1,
       matched: 0,
-      injected: actsOnMessages(fault) || definition.findRejection || !actsAtOnce(planned) ? 0 : 1,
+      injected: isCountedLater ? 0 : 1,
       pods,
       hits: isGenerated ? listHits(this.cluster, fault, pods) : [],
       effects: planned.map((effect) => this.toActiveEffect(effect)),
@@ -248,16 +259,6 @@ export class FaultSchedule {
     this.announce(id, '')
     for (const effect of planned) effect.apply(this.getContext(id))
     if (endsAtMs !== undefined && !definition.isInstant) this.setTimer('end', id, endsAtMs)
-  }
-
-  /** Notes which faults have lost their target with a host. The fault that deletes its instance stays in effect. */
-  noteRemovedHost(removed: string): void {
-    for (const { id, fault, isLasting, hostRemovedAtMs } of this.active) {
-      if (isLasting || hostRemovedAtMs !== undefined) continue
-      const { host, node, from, to, process } = { ...fault } as Record<string, unknown>
-      const hosts = [host, node, from, to, typeof process === 'string' && getAddressHost(process)]
-      if (hosts.includes(removed)) this.update(id, { hostRemovedAtMs: this.cluster.system.now })
-    }
   }
 
   /** Ends a fault and reverts its effects. */
@@ -285,9 +286,20 @@ export class FaultSchedule {
         // The fault may still have effects on hosts that were removed since.
         const targets = new Set(plan(entry.fault).map(({ target }) => target))
         if (!effects.some(({ effect }) => targets.has(effect.target))) this.deactivate(entry.id)
+        // A fault of another kind, such as `shutdown` for a repair of `power`, is undone by its own effect.
         if (entry.fault.kind !== fault.kind) reverted = freed.effect
       }
       this.revert(reverted, context)
+    }
+  }
+
+  /** Notes which faults have lost their target with a host. The fault that deletes its instance stays in effect. */
+  noteRemovedHost(removed: string): void {
+    for (const { id, fault, isLasting, hostRemovedAtMs } of this.active) {
+      if (isLasting || hostRemovedAtMs !== undefined) continue
+      const { host, node, from, to, process } = { ...fault } as Record<string, unknown>
+      const hosts = [host, node, from, to, typeof process === 'string' && getAddressHost(process)]
+      if (hosts.includes(removed)) this.update(id, { hostRemovedAtMs: this.cluster.system.now })
     }
   }
 
@@ -307,7 +319,8 @@ export class FaultSchedule {
     const isOver = ({ effect }: ActiveEffect): boolean =>
       effect.isOver?.(this.cluster) ?? (effect.pod !== undefined && hasPodEnded(effect.pod, this.cluster))
     for (const { id, fault, effects } of this.active) {
-      if (effects.length > 0 && !coversLaterPods(fault) && effects.every(isOver)) this.deactivate(id)
+      const hasLostAllTargets = effects.length > 0 && !coversLaterPods(fault) && effects.every(isOver)
+      if (hasLostAllTargets) this.deactivate(id)
       else if (hasNewContainer) {
         const over = effects.filter(isOver)
         if (over.length > 0) this.update(id, { effects: effects.filter((active) => !over.includes(active)) })
@@ -322,6 +335,7 @@ export class FaultSchedule {
     return effects.some(({ target }) => spared.includes(target))
   }
 
+  /** Applies an active fault to the targets that have appeared since it started, such as a restarted container. */
   private extend(id: number): void {
     const { fault, effects, pods, injected } = this.get(id)
     const targets = new Set(effects.map(({ effect }) => effect.target))
@@ -339,6 +353,7 @@ export class FaultSchedule {
     for (const effect of added) effect.apply(this.getContext(id))
   }
 
+  /** Reports the start, continuation or end of a fault whose effects would not show in timelines. */
   private announce(id: number, prefix: '' | typeof CONTINUATION_PREFIX | 'end: ', pods = this.get(id).pods): void {
     const { fault } = this.get(id)
     if (!getFaultBehaviour(fault).isAnnounced) return
@@ -347,6 +362,7 @@ export class FaultSchedule {
     this.cluster.system.operate({ op: 'fault', event })
   }
 
+  /** Whether the actor that keeps an effect has restarted since the effect was applied, and so has forgotten it. */
   private isLost({ effect, keeperSeq }: ActiveEffect): boolean {
     const currentSeq = this.getKeeperSeq(effect)
     return currentSeq !== undefined && currentSeq !== keeperSeq
@@ -412,4 +428,15 @@ export class FaultSchedule {
     internals.faultSchedule = faults
     internals.interceptsMessages = faults.some(needsMessages)
   }
+}
+
+/** Returns whether a fault also applies to pods that are created later, and so stays active without a target. */
+const coversLaterPods = (fault: Fault): boolean =>
+  'count' in fault && fault.count === 'all' && getFaultBehaviour(fault).replan !== undefined
+
+const actsAtOnce = (effects: readonly FaultEffect[]): boolean => effects.some(({ isShownBy }) => !isShownBy)
+
+function addPods(pods: FaultState['pods'], effects: readonly FaultEffect[]): FaultState['pods'] {
+  const added = effects.flatMap(({ pod }) => (pod === undefined ? [] : toPodName(objectKey(pod))))
+  return added.length === 0 ? pods : [...new Set([...(pods ?? []), ...added])]
 }

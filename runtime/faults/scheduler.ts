@@ -1,4 +1,18 @@
-/** Starts and ends faults on time, and passes requests and responses to the faults that intercept them. */
+/**
+ * The fault scheduler, which the actor system calls to start and end faults, and to let faults intercept messages.
+ *
+ * `handle` receives commands from the injector and from the faults' own timers, and `execute` carries them out on the
+ * schedule. `intercept` sees each message between processes just before it arrives, and returns whether to deliver it.
+ * For example, with `{ kind: 'delay-response', verb: 'create', delay: '2s' }`:
+ *
+ * 1. `interceptRequest` offers a request to the active faults. This fault matches, and asks to *follow* the call.
+ * 2. `interceptResponse` shows the response to the faults that follow its call. This fault withholds the response.
+ * 3. After 2 s, a timer sends the command `release`, and `release` delivers the response.
+ *
+ * A fault acts on a message through an `Exchange`, which `createExchange` builds. A fault can also wait for a
+ * *trigger*, which is a request or a timer that starts it. A *program* is a user's Node.js program in a pod, whose
+ * calls to other servers travel as packets.
+ */
 
 import type { EventObject } from 'xstate'
 import { type Address, reset } from '#actor-model/contract'
@@ -72,17 +86,12 @@ export function createFaultScheduler(options: ResolvedClusterOptions): FaultSche
       noteShownEffects({ system, options }, item)
       if (!interceptProgramMessage(new FaultSchedule({ system, options }), item)) return false
       if (isOnLastHop(item)) return interceptPacket(new FaultSchedule({ system, options }), item)
+      // The remaining faults act on calls and streams, and only the messages of those have a number.
       if (item.number === 0) return true
       const schedule = new FaultSchedule({ system, options })
       return item.kind === 'message' ? interceptRequest(schedule, item) : interceptResponse(schedule, item)
     },
   }
-}
-
-function noteShownEffects(cluster: ClusterHosts, item: EventQueueItem): void {
-  for (const { id, effects } of listScheduledFaults(cluster.system).filter(isWaitingToShow))
-    if (effects.some(({ effect }) => effect.isShownBy?.(item, id)))
-      new FaultSchedule(cluster).update(id, { injected: 1 })
 }
 
 function execute(schedule: FaultSchedule, command: FaultCommand): void {
@@ -113,6 +122,7 @@ function execute(schedule: FaultSchedule, command: FaultCommand): void {
 const getInterceptor = (fault: Fault) =>
   getFaultBehaviour(fault).interceptor as Interceptor<Fault, EventObject> | undefined
 
+/** Starts a pending fault. A fault on watches also acts on the watches that are already open. */
 function start(schedule: FaultSchedule, id: number): void {
   if (schedule.get(id).status !== 'pending') return
   schedule.update(id, { fault: resolveAim(schedule.cluster, schedule.get(id).fault) })
@@ -178,6 +188,7 @@ function interceptProgramCall(schedule: FaultSchedule, item: EventQueueItem, req
   return true
 }
 
+/** Tells a program's socket what a fault does to its call. Returns whether the call's packet travels on. */
 function applyToCall(
   schedule: FaultSchedule,
   id: number,
@@ -261,7 +272,7 @@ function interceptPacket(schedule: FaultSchedule, item: EventQueueItem, afterRan
 }
 
 /**
- * Returns whether the request is delivered.
+ * Starts the pending faults whose trigger is this request. Returns whether the request is delivered.
  *
  * @param isAtServer False at the load balancer, where only the triggers that name a controller count the request.
  */
@@ -284,6 +295,7 @@ function fireTriggers(schedule: FaultSchedule, from: Address, request: ServedReq
     if (matched + 1 !== nth) continue
     if (delay === undefined) start(schedule, id)
     else schedule.setTimer('start', id, cluster.system.now + toMilliseconds(delay))
+    // With `before`, the fault strikes before the request is served, so the request is lost.
     if (before) isDelivered = false
   }
   return isDelivered
@@ -306,7 +318,9 @@ function fireTimerTriggers(cluster: ClusterHosts, item: EventQueueItem): void {
   }
 }
 
-/** Returns whether the request is delivered, or undefined if the fault does not apply to it. */
+/**
+ * Offers a request to one fault. Returns whether the request is delivered, or undefined if the fault does not apply.
+ */
 function offer(schedule: FaultSchedule, id: number, open: OpenExchange, item?: EventQueueItem): boolean | undefined {
   const { fault } = schedule.get(id)
   const apply = () => getInterceptor(fault)?.onRequest(fault, createExchange(schedule, id, open, item))
@@ -335,6 +349,13 @@ function applyIfMatching<T>(schedule: FaultSchedule, id: number, open: OpenExcha
   return isDelivered
 }
 
+/** Counts a fault as injected if this message is the first to reveal one of its effects. */
+function noteShownEffects(cluster: ClusterHosts, item: EventQueueItem): void {
+  for (const { id, effects } of listScheduledFaults(cluster.system).filter(isWaitingToShow))
+    if (effects.some(({ effect }) => effect.isShownBy?.(item, id)))
+      new FaultSchedule(cluster).update(id, { injected: 1 })
+}
+
 /** A fault that selects requests shows only now whose they are. */
 function noteHit(schedule: FaultSchedule, id: number, item: EventQueueItem): void {
   const { owner, hits = [] } = schedule.get(id)
@@ -343,7 +364,11 @@ function noteHit(schedule: FaultSchedule, id: number, item: EventQueueItem): voi
   if (target !== undefined) schedule.update(id, { hits: [target] })
 }
 
-/** @param skippedId A fault that has just released the response. */
+/**
+ * Shows a response or a stream's event to the faults that follow its request. Returns whether to deliver it.
+ *
+ * @param skippedId A fault that has just released the response.
+ */
 function interceptResponse(schedule: FaultSchedule, item: EventQueueItem, skippedId = 0): boolean {
   // The fault that started first holds the earliest messages, so it comes first.
   const followers = schedule.all.filter(({ followed }) => followed.length > 0).sort((a, b) => a.rank - b.rank)

@@ -1,4 +1,16 @@
-/** Checks the names in a fault, and matches requests. */
+/**
+ * Checks that a fault's target exists, and decides which requests a fault's filter selects.
+ *
+ * A fault with a misspelt name would do nothing, and its test would pass without having been tested. The kinds of fault
+ * therefore call the `require…` functions and `checkRequestFilter`, which throw an error with advice:
+ *
+ *     requireHost(cluster, 'node-l')    // there is no host "node-l"; did you mean "node-1"? …
+ *
+ * The class of the error tells the injector whether the name may still match later or in another run.
+ *
+ * While a fault is active, `matchesRequest` applies its filter, such as `{ verb: 'create', resource: 'pods' }`, to each
+ * request. `describeRequests` puts the filter into words for reports.
+ */
 
 import { findSimilarName } from '#actor-model/base/nearest'
 import { type ActorSpec, type Address, getAddressHost } from '#actor-model/contract'
@@ -68,6 +80,7 @@ export function createUnknownNameError(
   return new UnknownNameError(`there is no ${what} "${name}"; ${adviseOnName(name, names, maxListed)}`, name)
 }
 
+/** Returns the end of a message about an unknown name: a similar name, the names to choose from, or both. */
 export function adviseOnName(name: string, names: readonly string[], maxListed = 12): string {
   if (names.length === 0) return 'the cluster has none'
   const choices = names.slice(0, maxListed).join(', ')
@@ -87,7 +100,8 @@ export function isAboutNextHost(error: unknown, { system, options }: ClusterHost
   const known = [...system.addresses, ...listAllUnitProcesses({ system, options })]
   // The first worker has no peer whose processes could show that a name is misspelt.
   const hasPeer = isControlPlaneHost(host) || listWorkers({ system, options }).length > 0
-  if (isAddress && hasPeer && !known.some((address) => getRole(address) === getRole(unknownName))) return false
+  const isMisspeltProcess = isAddress && hasPeer && !known.some((address) => getRole(address) === getRole(unknownName))
+  if (isMisspeltProcess) return false
   const canGrow = options.controlPlanes > 1 && hasStackedEtcd(options)
   return host === getNextWorker(system).host || (canGrow && host === getNextControlPlane(system, options).host)
 }
@@ -277,6 +291,9 @@ function checkResourceScope({ namespace, subresource }: RequestFilter, info: Res
   throw new UsageError(`${info.name} have no subresource "${subresource}"; ${choices}`)
 }
 
+/**
+ * Returns the value of the filter's field `clients` that selects a request. Only external clients send a User-Agent.
+ */
 export function getClientGroup({ userAgent, user }: ApiRequest): string {
   if (userAgent !== undefined) return 'external'
   return user.name === 'kubernetes-admin' ? 'administrator' : 'components'
@@ -288,6 +305,7 @@ export function toUserFilter(user: ApiRequest['user']): string {
   return actor === undefined ? user.name : `${user.name}:${actor}`
 }
 
+/** Whether a request has every value that the filter gives. A filter with `system` selects no API request. */
 export function matchesRequest(filter: RequestFilter, request: ServedRequest): boolean {
   const matches = (expected: string | undefined, actual = ''): boolean => expected === undefined || expected === actual
   if (isExternalRequest(request)) return filter.system === request.system && matches(filter.call, request.call)

@@ -1,4 +1,18 @@
-/** Connects an operator's process to the cluster of one run. Simulated time moves on only while the operator is idle. */
+/**
+ * Connects a real operator's process to the simulated cluster of one run, for `orrery test --operator`.
+ *
+ * The operator runs in real time, and the cluster in simulated time. To keep the two in step, the cluster's clock calls
+ * `synchronize` before it advances, and that call blocks while the operator has something to react to. For example:
+ *
+ * 1. The cluster delivers a watch event to the operator. `deliver` sets `reactsAtMs` to 20 simulated ms later.
+ * 2. Before the clock passes that time, `synchronize` calls `awaitIdle`, which blocks in real time.
+ * 3. The operator sends an update. `handle` passes it to the simulated API server, and moves `reactsAtMs` on by 20 ms,
+ *    in which the response arrives.
+ * 4. Once the operator has been quiet and has stopped computing, `reactsAtMs` is cleared, and the clock runs freely.
+ *
+ * The operator's requests, output and exit arrive as events from the *relay*, another thread, which keeps serving the
+ * operator while this one blocks. `this.now()` is real time, and `cluster.now` is simulated time.
+ */
 import type { EventObject } from 'xstate'
 import { findResourceByName } from '#api/schema/schema'
 import type { HttpRequest } from '#machines/control-plane/kube-apiserver/http'
@@ -32,8 +46,10 @@ export interface OperatorLaunchOptions extends OperatorSettings {
 const REACTION_DELAY_MS = 20
 /** The longest reaction delay. The delay grows while a fault keeps the operator busy, so that the fault ends sooner. */
 const MAX_REACTION_DELAY_MS = 2_000
-/** How often to check whether the process still uses the CPU, and how long to wait for it at most, in real time. */
-const [PROBE_INTERVAL_MS, MAX_CPU_WAIT_MS] = [10, 3_000]
+/** How often to check whether the process still uses the CPU, in real time. */
+const PROBE_INTERVAL_MS = 10
+/** How long to wait at most for a process that sends nothing but still uses the CPU, in real time. */
+const MAX_CPU_WAIT_MS = 3_000
 
 /** Simulated time stands still while the operator backs off, so the period for failed retries ends by its own clock. */
 const endsInRealTime = ({ fault, owner }: Pick<ScheduledFault, 'fault' | 'owner'>): boolean =>
@@ -60,6 +76,7 @@ export class OperatorSession implements RealTimePeer {
    * The simulated time at which the simulation pauses to let the operator react. Undefined while the operator is idle.
    */
   private reactsAtMs: number | undefined
+  /** The permissions that RBAC has denied to the operator, so that each is reported once. */
   private readonly denials = new Set<string>()
   /** The real time at which each `fail-request` fault has first answered the operator, by the fault's ID. */
   private readonly failureStarts = new Map<number, number>()
@@ -117,23 +134,49 @@ export class OperatorSession implements RealTimePeer {
     this.cluster.clock.advance(() => this.process.isIn({ alive: 'running' }), { every: 'step' })
   }
 
-  private noteCommand(): void {
-    this.idleness.noteChange()
-    this.wakeUpRestarts.reset()
-  }
-
+  /**
+   * Lets the operator react before simulated time moves on to `nextMs`.
+   *
+   * @returns Whether anything has happened, in which case the clock calls this method again.
+   */
   synchronize(nextMs: number): boolean {
     const { connection, reactsAtMs } = this
     connection.flush()
     this.expireRequestFailures()
     this.timestamps.advance(this.cluster.options.epoch + this.cluster.now)
     if (this.process.isIn({ alive: 'terminating' })) return this.process.restart()
+    // An idle operator may still act on a timer of its own.
     if (reactsAtMs === undefined && this.receive(0)) return true
     const { nextTimerMs } = connection
-    if (reactsAtMs !== undefined && reactsAtMs < Math.min(nextMs, nextTimerMs)) this.awaitIdle()
-    else if (nextTimerMs <= nextMs && nextMs < Infinity) connection.fireNextTimer()
+    const isReactionNext = reactsAtMs !== undefined && reactsAtMs < Math.min(nextMs, nextTimerMs)
+    const isTimerNext = nextTimerMs <= nextMs && nextMs < Infinity
+    if (isReactionNext) this.awaitIdle()
+    else if (isTimerNext) connection.fireNextTimer()
     else return false
     return true
+  }
+
+  /** Blocks until the operator is idle, or has sent something that the cluster must process. */
+  private awaitIdle(): void {
+    const { idleness } = this
+    const awaitsAnswer = (): boolean => this.process.isIn({ alive: 'connecting' }) || this.webhooks.inFlight.size > 0
+    let probeAt = 0
+    for (;;) {
+      this.requireProgress()
+      const waitMs = awaitsAnswer() ? PROBE_INTERVAL_MS : Math.max(idleness.idleAt, probeAt) - this.now()
+      if (this.receive(waitMs)) return
+      if (waitMs > 0) continue
+      const { isRunning, hasChanged } = this.probe()
+      if (hasChanged) return
+      if (!isRunning || this.now() > idleness.idleAt + MAX_CPU_WAIT_MS) return this.becomeIdle()
+      probeAt = this.now() + PROBE_INTERVAL_MS
+    }
+  }
+
+  private becomeIdle(): void {
+    this.reactsAtMs = undefined
+    this.idleness.noteIdle()
+    this.process.lifecycle.send({ type: 'idle' })
   }
 
   awaitLateWork(): boolean {
@@ -165,29 +208,6 @@ export class OperatorSession implements RealTimePeer {
     return { isRunning, hasChanged: earlier.map((event) => this.handle(event)).includes(true) }
   }
 
-  /** Blocks until the operator is idle, or has sent something that the cluster must process. */
-  private awaitIdle(): void {
-    const { idleness } = this
-    const awaitsAnswer = (): boolean => this.process.isIn({ alive: 'connecting' }) || this.webhooks.inFlight.size > 0
-    let probeAt = 0
-    for (;;) {
-      this.requireProgress()
-      const waitMs = awaitsAnswer() ? PROBE_INTERVAL_MS : Math.max(idleness.idleAt, probeAt) - this.now()
-      if (this.receive(waitMs)) return
-      if (waitMs > 0) continue
-      const { isRunning, hasChanged } = this.probe()
-      if (hasChanged) return
-      if (!isRunning || this.now() > idleness.idleAt + MAX_CPU_WAIT_MS) return this.becomeIdle()
-      probeAt = this.now() + PROBE_INTERVAL_MS
-    }
-  }
-
-  private becomeIdle(): void {
-    this.reactsAtMs = undefined
-    this.idleness.noteIdle()
-    this.process.lifecycle.send({ type: 'idle' })
-  }
-
   /** Handles pending relay events, waiting up to `timeoutMs` for the first. Returns whether any affected the run. */
   private receive(timeoutMs: number): boolean {
     let hasChanged = false
@@ -196,6 +216,7 @@ export class OperatorSession implements RealTimePeer {
     return hasChanged
   }
 
+  /** Handles one event from the relay. Returns whether it has affected the run. */
   private handle(event: RelayEvent): boolean {
     if (event.type === 'log') this.process.addLog(event.lines)
     if (event.type === 'log' || !this.process.isIn('alive')) return false
@@ -203,7 +224,11 @@ export class OperatorSession implements RealTimePeer {
     if (event.type === 'exited') this.process.handleExit(event)
     if (event.type === 'webhook' && this.webhooks.answer(event.id, event.response))
       this.reactsAtMs = this.cluster.now + REACTION_DELAY_MS
-    if (event.type !== 'request') return true
+    if (event.type === 'request') this.handleRequest(event)
+    return true
+  }
+
+  private handleRequest(event: Extract<RelayEvent, { type: 'request' }>): void {
     if (this.process.isIn({ alive: 'connecting' })) this.process.log.noteFirstRequest()
     this.process.lifecycle.send({ type: 'request' })
     this.expireRequestFailures()
@@ -213,11 +238,14 @@ export class OperatorSession implements RealTimePeer {
     const { method, path } = event.request
     const isWork = !this.process.locks.isHeartbeat(request) && this.idleness.noteRequest(`${method} ${path}`, request)
     if (isWork) this.lastActivityAtMs = this.cluster.now
-    else if (this.reactsAtMs === undefined) return true
+    // A request that is no work, such as the renewal of a Lease, does not wake an idle operator.
+    else if (this.reactsAtMs === undefined) return
     this.reactsAtMs = this.cluster.now + this.computeReactionMs()
-    return true
   }
 
+  /**
+   * Ends each of the search's `fail-request` faults once it has used up the real time that retries are given.
+   */
   private expireRequestFailures(): void {
     for (const { id, fault, owner, status, stop } of this.cluster.faults.list()) {
       if (!endsInRealTime({ fault, owner }) || status !== 'active') continue
@@ -227,6 +255,10 @@ export class OperatorSession implements RealTimePeer {
     }
   }
 
+  /**
+   * Returns how far simulated time may advance before the operator reacts. If a fault has kept the operator busy for
+   * more than one real second, the delay grows, and reaches its maximum after two.
+   */
   private computeReactionMs(): number {
     const isFaultActive = this.process
       .listEffectiveFaults()
@@ -260,7 +292,9 @@ export class OperatorSession implements RealTimePeer {
       if (subresource === 'status') this.writtenStatuses.add(resource)
     }
     this.timestamps.advance(options.epoch + now)
-    return this.timestamps.translate(event, !info?.custom && !this.writtenStatuses.has(resource))
+    // A status that the operator may have written already has real timestamps.
+    const isStatusSimulated = !info?.custom && !this.writtenStatuses.has(resource)
+    return this.timestamps.translate(event, isStatusSimulated)
   }
 
   /**
@@ -293,11 +327,18 @@ export class OperatorSession implements RealTimePeer {
     this.run.diagnostics.require(property, { kind: 'name', property, message }, 'inconclusive')
   }
 
+  private noteCommand(): void {
+    this.idleness.noteChange()
+    this.wakeUpRestarts.reset()
+  }
+
+  /** Notes that the operator has received something, so that the simulation will wait for its reaction. */
   private expectReaction(): void {
     this.lastActivityAtMs = this.cluster.now
     this.reactsAtMs ??= this.cluster.now + this.computeReactionMs()
   }
 
+  /** Throws if the operator has been busy, or has not connected, for longer than `--operator-timeout`. */
   private requireProgress(): void {
     const { operatorTimeout } = this.launch
     if (this.busyMs <= operatorTimeout) return

@@ -1,4 +1,19 @@
-/** Makes an operator's process part of the system under test of a systematic search. */
+/**
+ * Runs a fault search with a real operator's process in each run, as this command does:
+ *
+ *     orrery test scenario.ts --faults crash --operator 'npx tsx operator.ts'
+ *
+ * The search first runs the test without faults, and then again with a fault at each API write of the operator. It
+ * knows the test only as a `SystemUnderTest`, which is an object that can run the test with given faults. This file
+ * wraps that object in three steps:
+ *
+ * 1. `createOperatorStrategy` creates the search.
+ * 2. `createOperatorUnderTest` installs what the operator needs to start, such as its CRDs, before any run.
+ * 3. `OperatorRunner` starts the operator at the beginning of each run, in an `OperatorSession`.
+ *
+ * The operator's own timers run in real time, so each run has to decide how long to wait for them. That decision is a
+ * `Pacing`. The runner derives it from the `OperatorBehaviour` that earlier runs have shown.
+ */
 
 import { toServiceAccountUser } from '#api/authentication/service-account-token'
 import { CRD_RESOURCE } from '#api/crd/crd'
@@ -55,6 +70,7 @@ interface Calibration {
   readonly samples: readonly { readonly state: readonly string[] }[]
 }
 
+/** How often the search repeats a failing run. An operator runs in real time, so a failure may not happen again. */
 const FAILURE_RERUN_COUNT = 3
 /** Two runs with restarts show what varies in the stages that only restarts reach, and a third can then finish. */
 const MAX_CALIBRATION_RUNS = 3
@@ -123,6 +139,7 @@ class OperatorRunner implements ExternalOperator {
   private readonly systemUnderTest: SystemUnderTest
   private readonly setup: OperatorSetup
   private readonly account: ServiceAccountName | undefined
+  /** Undefined until the first run has measured it. */
   private behaviour: OperatorBehaviour | undefined
   private samples: Calibration['samples'] = []
   /** Whether the operator retried a failed write when it was given more time. Undefined until that has been tried. */
@@ -143,6 +160,10 @@ class OperatorRunner implements ExternalOperator {
     return this.userInfo.name
   }
 
+  /**
+   * Finds out whether the operator has work left that only a restart triggers, by running the test without faults and
+   * restarting the operator whenever it is idle. Returns whether a restart has changed anything.
+   */
   *calibrate({ within, stableFor }: RunScenarioOptions, mayRun: () => boolean): Task<boolean> {
     const measured = this.behaviour as OperatorBehaviour
     const usual = choosePacing(this.setup.settings, measured, false)
@@ -152,16 +173,21 @@ class OperatorRunner implements ExternalOperator {
     while (samples.length < MAX_CALIBRATION_RUNS && mayRun()) {
       const { finished, behaviour, sample } = yield* this.runOnce({ within, stableFor }, pacing)
       changesAfterRestart = behaviour.changesAfterRestart
-      if (changesAfterRestart.length === 0 || finished.result.inconclusive.length === 0) break
-      if (samples.push(sample) > 1) this.samples = samples
+      const needsAnotherRun = changesAfterRestart.length > 0 && finished.result.inconclusive.length > 0
+      if (!needsAnotherRun) break
+      samples.push(sample)
+      // It takes two samples to see what varies between runs.
+      if (samples.length > 1) this.samples = samples
     }
     this.behaviour = { ...measured, changesAfterRestart }
     this.calibration = { behaviour: this.behaviour, samples: this.samples }
     return changesAfterRestart.length > 0
   }
 
+  /** Runs the test once, with the waits that earlier runs suggest, and learns from the result. */
   *run(options: RunScenarioOptions): Task<SystemRun> {
     const { faults = [] } = options
+    // The calibration may have come from another worker.
     this.behaviour ??= this.calibration?.behaviour
     this.samples = this.calibration?.samples ?? this.samples
     const isRetryKnown = this.retriesSlowly !== undefined || this.lastFailingFaults === JSON.stringify(faults)
@@ -169,13 +195,16 @@ class OperatorRunner implements ExternalOperator {
     const { finished, behaviour, sample } = yield* this.runOnce(options, pacing)
     if (this.calibration === undefined) this.samples = [...this.samples, sample]
     this.behaviour ??= behaviour
-    if (faults.length === 0 && behaviour.longestSleepMs > this.behaviour.longestSleepMs)
-      this.behaviour = { ...this.behaviour, longestSleepMs: behaviour.longestSleepMs }
+    const hasSleptLonger = faults.length === 0 && behaviour.longestSleepMs > this.behaviour.longestSleepMs
+    if (hasSleptLonger) this.behaviour = { ...this.behaviour, longestSleepMs: behaviour.longestSleepMs }
     this.retriesSlowly ??= detectSlowRetry(pacing, behaviour)
     if (finished.result.failures.length > 0) this.lastFailingFaults = JSON.stringify(faults)
     return finished
   }
 
+  /**
+   * Runs the test with a new process of the operator. Returns the result, and what the operator has shown in this run.
+   */
   private *runOnce(options: RunScenarioOptions, pacing: Pacing) {
     const { webhooks, customResources } = splitOperatorManifests(this.setup.manifests)
     let session: OperatorSession | undefined
@@ -184,6 +213,7 @@ class OperatorRunner implements ExternalOperator {
       beforeScript: (run) => {
         session = this.createSession(run, pacing)
         session.start()
+        // The operator serves the webhooks, so they and the custom resources are installed only once it runs.
         installManifests(run.cluster, webhooks)
         installManifests(run.cluster, customResources)
         options.beforeScript?.(run)
@@ -204,6 +234,7 @@ class OperatorRunner implements ExternalOperator {
         ...(options.faults?.length ? questionRestartedReference(failure, pacing) : formatLog()),
       ],
     })
+    // These assumptions say that no operator acts on the custom resources, but here one does.
     const assumptions = finished.result.assumptions.filter(
       ({ feature }) => feature !== 'operator' && feature !== 'workload-operator',
     )
@@ -262,6 +293,7 @@ interface ServiceAccountName {
 
 const UNRESTRICTED_USER: UserInfo = { name: 'operator', groups: ['system:masters', 'system:authenticated'] }
 
+/** Parses `namespace/name`, or a name in the namespace `default`. */
 function parseServiceAccount(text: string | undefined): ServiceAccountName | undefined {
   const [name, namespace = 'default'] = text?.split('/').reverse() ?? []
   return name === undefined ? undefined : { namespace, name }
@@ -275,6 +307,9 @@ function requireServiceAccount({ reader }: Cluster, { namespace, name }: Service
   )
 }
 
+/**
+ * Returns a factory that boots the scenario's cluster once, and runs the scenario on a fork of that cluster each time.
+ */
 const createScenarioFactory =
   (scenario: Scenario, seed: number, needsRoles: boolean): SystemUnderTestFactory =>
   (prepare, ignoredFields) => {

@@ -1,6 +1,14 @@
 /**
- * Fault injection: process crashes and pauses, power loss, network partitions and delays, connection resets and disk
- * loss.
+ * What the basic faults do to the state of an actor system: crashes and pauses of processes, power loss, network
+ * partitions and delays, connection resets, and the loss of disks. `runtime/faults` decides when they happen.
+ *
+ * As on a real network, nobody is told at once that a peer has gone silent. A pause, a power loss or a partition
+ * therefore also queues a health check. For example, after `powerOffHost(state, 'node-1')`:
+ *
+ *     at once       the host's actors are removed, and its disks may lose unsynced writes
+ *     after 45 s    `handleConnectionTimeout` finds the host still off, and tells its peers that their calls are lost
+ *
+ * A *pair* is one direction between two hosts, such as `'node-1>cp-1'`. A *link* is the same between two processes.
  */
 
 import type { EventObject } from 'xstate'
@@ -154,7 +162,8 @@ export function removeHost(state: ActorSystemState, name: string): void {
 /** Powers on a host and returns the actor to boot, or undefined if the host is already running or was removed. */
 export function powerOnHost(state: ActorSystemState, name: string): HostState['boot'] {
   const host = getHostState(state, name)
-  if (host.removed || (host.up && host.boots > 0)) return undefined
+  const isRunning = host.up && host.boots > 0
+  if (host.removed || isRunning) return undefined
   state.hosts.set(name, {
     ...host,
     up: true,
@@ -185,9 +194,14 @@ export function partitionHosts(state: ActorSystemState, from: string, to: string
 export const hasPartitionTimedOut = ({ network: { partitions, resets } }: ActorSystemState, pair: string): boolean =>
   (resets.get(pair) ?? 0) > (partitions.get(pair) ?? 0)
 
+/**
+ * Ends a partition, and releases the messages that it has held. On a stalled link, they wait for the next
+ * retransmission.
+ */
 export function healPartition(state: ActorSystemState, from: string, to: string, oneWay = false): void {
   const { partitions, held, stalls } = state.network
   for (const pair of oneWay ? [`${from}>${to}`] : [`${from}>${to}`, `${to}>${from}`]) {
+    // Once the old connections have failed, a held message belongs to an attempt to connect, which times out too.
     const earliest = hasPartitionTimedOut(state, pair) ? state.now - DIAL_TIMEOUT_MS : 0
     if (!partitions.delete(pair)) continue
     const items = held.get(pair) ?? []
@@ -218,12 +232,17 @@ export function eraseDisk(state: ActorSystemState, process: Address): void {
   if (disk !== undefined) state.disks.set(process, { ...EMPTY_DISK, writeCount: disk.writeCount })
 }
 
+/** Copies everything that a process has written to a backup, which is a disk of its own under the name `backup`. */
 export function saveDisk({ disks }: ActorSystemState, process: Address, backup: Address): void {
   const { written } = disks.get(process) ?? EMPTY_DISK
   disks.set(backup, { ...EMPTY_DISK, written, synced: written })
 }
 
-/** @throws {Error} When no disk was saved as `backup`. */
+/**
+ * Ends the processes, and gives each a disk that has `files`, and the backup's content under the key `backup`.
+ *
+ * @throws {Error} When no disk was saved as `backup`.
+ */
 export function restoreDisks(
   state: ActorSystemState,
   processes: readonly Address[],
@@ -263,6 +282,7 @@ function markUnresponsive(notice: DisconnectNotice): DisconnectNotice {
   return { ...notice, event: { ...notice.event, unresponsive: true } as EventObject }
 }
 
+/** Queues the health check of a partition, or of a powered-off host if `from` and `to` are the same. */
 function scheduleHealthCheck(state: ActorSystemState, from: string, to: string): void {
   const since = state.network.partitions.get(`${from}>${to}`) ?? getHostState(state, from).boots
   const check = {
@@ -281,6 +301,8 @@ export function handleConnectionTimeout(
   item: EventQueueItem,
 ): DeliverableActorEvent | undefined {
   const { key, upTo, number } = item
+  // The key is a process for a pause, `host>host` for a power loss, and a pair for a partition. `upTo` identifies the
+  // outage, so that the check of an outage that has ended does not fail the connections during a later one.
   const [from, to] = key.split('>') as [string, string | undefined]
   if (number > 0) handleConnectTimeout(state, item)
   else if (item.event.type === 'retransmission') retransmit(state, item)

@@ -1,4 +1,19 @@
-/** XState-style access to one actor from outside the simulation. */
+/**
+ * The handle through which a test reads and controls one simulated actor, as it would an XState actor:
+ *
+ *     const order = simulation.spawn(orderMachine)
+ *     order.send({ type: 'buy' })
+ *     simulation.run('1s')
+ *     order.getSnapshot().matches('paid')
+ *
+ * A handle does not hold its actor, which may restart, move to another host or be forked. Each call finds the actor
+ * anew: `#system` is the actor system that is under test, `#locate` gives the actor's address in it, `#read` reads the
+ * running or ended actor, and `#show` turns that reading into an XState snapshot.
+ *
+ * Reads are also reported to the test engine, which thereby knows when to evaluate a condition again, and what to print
+ * when it fails. A *blind spot* is something that a condition asks for but that no snapshot can show, such as a state
+ * that is left in the step that enters it.
+ */
 
 import * as v from 'valibot'
 import type {
@@ -68,6 +83,7 @@ type HandleEmitted<M extends AnyActorLogic> = string extends EmittedFrom<M>['typ
 const optionalCallbackSchema = v.nullish(callbackSchema)
 const observerSchema = v.optional(v.union([callbackSchema, openObject()], expecting('a function or an observer')))
 
+/** The advice for members that a user may expect on the handle, but that belong to its snapshot. */
 const CURES = {
   ...Object.fromEntries(
     ['value', 'context', 'status', 'matches', 'hasTag'].map((name) => [name, `Write getSnapshot().${name}.`]),
@@ -93,7 +109,9 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   readonly src: AnyActorLogic
   readonly #getSystem: () => ActorSystem
   readonly #locate: (system: ActorSystem) => Address
+  /** Whether the handle has one address, instead of following a leader. */
   readonly #isFixed: boolean
+  /** These two remember the actor, so that its last snapshot can still be found after it has ended. */
   readonly #firstSeen: ActorSighting | undefined
   readonly #lastSeen = new WeakMap<ActorSystem, ActorSighting>()
   readonly #lastShown = new WeakMap<ActorSystem, { readonly key: unknown[]; readonly snapshot: HandleSnapshot<M> }>()
@@ -375,6 +393,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     this.#sendToStub(address, { type: EMIT, value })
   }
 
+  /** Lets the test engine wait for a spawned actor that is down and will be restarted. */
   #awaitRestart(): void {
     const system = this.#system
     const root = getRootAddress(this.id)
@@ -415,6 +434,10 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     return final && readEndedActor(final)
   }
 
+  /**
+   * Calls `onStep` after each step of the actor. If the actor has already ended, calls the callback for that end
+   * instead, if there is one.
+   */
   #follow(system: ActorSystem, { onStep, findEndCallback }: Omit<ActorFollower, 'onSeen'>): Subscription {
     const reading = this.#read(system)
     const hasEnded = reading !== undefined && reading.status !== 'active'
@@ -466,6 +489,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     return shown
   }
 
+  /** Builds the snapshot that the test sees, in which children and references to other actors are handles. */
   #toMachineSnapshot(
     system: ActorSystem,
     { snapshot, status, error }: ActorReading,

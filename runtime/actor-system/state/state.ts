@@ -1,6 +1,16 @@
 /**
- * The state of an actor system: mutable maps of immutable or copy-on-write values. A fork copies the maps and shares
- * the values.
+ * The data of an actor system. `ActorSystemState` has all of it, and the other types describe its entries.
+ *
+ * The state consists of mutable maps of immutable values, so a fork copies the maps and shares the values. To change a
+ * value, replace it in its map. Actor records change at every step, so they are an exception, and are copied only
+ * before their first change after a fork:
+ *
+ *     const fork = forkSystemState(state)                     // both share every ActorRecord
+ *     getWritableActor(fork, address, record).timers = []     // copies one record, so `state` is unchanged
+ *
+ * An *actor* is one running machine at an address, such as `kubelet/node-1`. A *process* is a tree of actors that share
+ * a disk and crash together. An *incarnation* is one life of an actor, from its start to its end. A *channel* is an
+ * open call or stream.
  */
 
 import type { EventObject, StateValue } from 'xstate'
@@ -16,6 +26,79 @@ import type { ChannelTable, OpenChannel } from './channel-table.ts'
 import type { Disk } from './disk.ts'
 import type { NetworkLatencies } from './network.ts'
 import { createNetworkState, forkNetworkState, type NetworkState } from './network.ts'
+
+export interface ActorSystemState {
+  /** The simulated time in ms since the simulation began. */
+  now: number
+  /** The next sequence number. These numbers order the items that are due at the same time, and also serve as IDs. */
+  seq: number
+  /** The number of steps so far, including those that reached no actor. It positions operations in a recording. */
+  steps: number
+  /** The number of the last delivery or actor start. */
+  count: number
+  delivered: number
+  started: number
+  /** The number of messages whose receiver was gone, or whose call was closed. */
+  deadLetters: number
+  /** The number of events delivered to users' ordinary XState actors, including embedded ones. */
+  userDeliveries: number
+  /** The number of queued timers that were cancelled, were replaced or outlived their actor. */
+  staleTimers: number
+  /** The number of the delivery whose effects are being applied, or the negative ID of an external operation. */
+  cause: number
+  options: ActorSystemOptions
+  /** Shared with forks, so registering a machine replaces the map. */
+  logics: ReadonlyMap<string, MachineLogic>
+  owner: OwnerToken
+  readonly actors: Map<Address, ActorRecord>
+  /** The unfinished work of each tree of users' actors that has not settled, by the address of its root. */
+  readonly callStacks: Map<Address, CallStack>
+  /** How many times each `role/host` address has been started. */
+  readonly incarnations: Map<Address, number>
+  /** The snapshot with which each such address last terminated. */
+  readonly finalSnapshots: Map<Address, ActorSnapshot>
+  /** The actors that a handle has seen, each with its final snapshot once it has ended. Forks do not inherit them. */
+  watchedActors: WeakMap<ActorIncarnation, ActorSnapshot | undefined> | undefined
+  /** By the id of each machine that is being counted, and then by address and state. Forks inherit the counts. */
+  entryCounts: SortedMap<SortedMap<EntryCount>> | undefined
+  readonly hosts: Map<string, HostState>
+  readonly streams: Map<number, OpenStream>
+  /** The number of open channels to each address, so that termination can skip the search when there are none. */
+  readonly inbound: Map<Address, number>
+  readonly monitors: Map<Address, readonly ActorMonitor[]>
+  readonly disks: Map<Address, Disk>
+  /** By receiver, and then by key. */
+  readonly retainedMessages: Map<Address, SortedMap<RetainedMessage>>
+  readonly paused: Map<Address, PausedProcess>
+  /** The buffered stream events of each actor whose streams are held. */
+  readonly heldStreams: Map<Address, readonly EventQueueItem[]>
+  /** The handlers of addresses that are bound to code outside the simulation. */
+  readonly externalHandlers: Map<Address, (item: EventQueueItem) => void>
+  /** The calls and streams opened by external clients, by ID. */
+  readonly externalChannels: Map<number, ExternalChannel>
+  /** Whether any host's clock was ever skewed. If not, reading the time skips the host lookup. */
+  skewed: boolean
+  /** Whether any host's disk was ever full. If not, a step skips the host lookup. */
+  hasFilledDisk: boolean
+  /** The simulated time of the last operation that injected or ended a fault. */
+  lastFaultAt: number
+  /** The simulated time of the last ordinary timer, fault or external operation. */
+  lastActivityAt: number
+  quietPeriod: QuietPeriod | undefined
+  /** The total of the idle time that has been skipped, in ms. */
+  skippedMs: number
+  /** The immutable data of the `FaultScheduler`. Undefined until the first fault. */
+  faultSchedule: unknown
+  /** Whether the `FaultScheduler` sees each message between processes. */
+  interceptsMessages: boolean
+  pendingChoices: readonly PendingNondeterministicChoice[]
+  /** What the `HostPlanner` has to do when the current step ends. */
+  hostChanges: readonly HostChange[]
+  /** The values of `note` effects, by topic and key. */
+  notes: SortedMap<SortedMap<object>>
+  eventQueue: EventQueue<EventQueueItem>
+  readonly network: NetworkState
+}
 
 /** The properties of an actor that are fixed from its start to its termination. */
 export interface ActorIncarnation {
@@ -216,76 +299,6 @@ export interface ActorSystemOptions {
   readonly isElectionHost?: (host: string) => boolean
 }
 
-export interface ActorSystemState {
-  now: number
-  seq: number
-  /** The number of steps so far, including those that reached no actor. It positions operations in a recording. */
-  steps: number
-  /** The number of the last delivery or actor start. */
-  count: number
-  delivered: number
-  started: number
-  deadLetters: number
-  /** The number of events delivered to users' ordinary XState actors, including embedded ones. */
-  userDeliveries: number
-  /** The number of queued timers that were cancelled, were replaced or outlived their actor. */
-  staleTimers: number
-  /** The number of the delivery whose effects are being applied. */
-  cause: number
-  options: ActorSystemOptions
-  /** Shared with forks, so registering a machine replaces the map. */
-  logics: ReadonlyMap<string, MachineLogic>
-  owner: OwnerToken
-  readonly actors: Map<Address, ActorRecord>
-  /** The unfinished work of each tree of users' actors that has not settled, by the address of its root. */
-  readonly callStacks: Map<Address, CallStack>
-  /** How many times each `role/host` address has been started. */
-  readonly incarnations: Map<Address, number>
-  /** The snapshot with which each such address last terminated. */
-  readonly finalSnapshots: Map<Address, ActorSnapshot>
-  /** The actors that a handle has seen, each with its final snapshot once it has ended. Forks do not inherit them. */
-  watchedActors: WeakMap<ActorIncarnation, ActorSnapshot | undefined> | undefined
-  /** By the id of each machine that is being counted, and then by address and state. Forks inherit the counts. */
-  entryCounts: SortedMap<SortedMap<EntryCount>> | undefined
-  readonly hosts: Map<string, HostState>
-  readonly streams: Map<number, OpenStream>
-  /** The number of open channels to each address, so that termination can skip the search when there are none. */
-  readonly inbound: Map<Address, number>
-  readonly monitors: Map<Address, readonly ActorMonitor[]>
-  readonly disks: Map<Address, Disk>
-  /** By receiver, and then by key. */
-  readonly retainedMessages: Map<Address, SortedMap<RetainedMessage>>
-  readonly paused: Map<Address, PausedProcess>
-  /** The buffered stream events of each actor whose streams are held. */
-  readonly heldStreams: Map<Address, readonly EventQueueItem[]>
-  /** The handlers of addresses that are bound to code outside the simulation. */
-  readonly externalHandlers: Map<Address, (item: EventQueueItem) => void>
-  /** The calls and streams opened by external clients, by ID. */
-  readonly externalChannels: Map<number, ExternalChannel>
-  /** Whether any host's clock was ever skewed. If not, reading the time skips the host lookup. */
-  skewed: boolean
-  /** Whether any host's disk was ever full. If not, a step skips the host lookup. */
-  hasFilledDisk: boolean
-  /** The simulated time of the last operation that injected or ended a fault. */
-  lastFaultAt: number
-  /** The simulated time of the last ordinary timer, fault or external operation. */
-  lastActivityAt: number
-  quietPeriod: QuietPeriod | undefined
-  /** The total of the idle time that has been skipped, in ms. */
-  skippedMs: number
-  /** The immutable data of the `FaultScheduler`. Undefined until the first fault. */
-  faultSchedule: unknown
-  /** Whether the `FaultScheduler` sees each message between processes. */
-  interceptsMessages: boolean
-  pendingChoices: readonly PendingNondeterministicChoice[]
-  /** What the `HostPlanner` has to do when the current step ends. */
-  hostChanges: readonly HostChange[]
-  /** The values of `note` effects, by topic and key. */
-  notes: SortedMap<SortedMap<object>>
-  eventQueue: EventQueue<EventQueueItem>
-  readonly network: NetworkState
-}
-
 export const NO_TIMERS: readonly ActorTimer[] = []
 export const EMPTY_MAILBOX: readonly EventQueueItem[] = []
 
@@ -361,6 +374,7 @@ export function getWritableActor(
 
 /** Returns an independent copy of the state, in which external handlers discard their messages. */
 export function forkSystemState(state: ActorSystemState): ActorSystemState {
+  // With a new token, the original no longer owns its actor records either, so it too copies them before a change.
   state.owner = {}
   return copyState(state)
 }

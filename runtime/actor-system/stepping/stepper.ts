@@ -1,4 +1,18 @@
-/** Runs actor steps: starts actors, delivers events, applies effects, handles exceptions and emits trace records. */
+/**
+ * Runs one step of one actor. `deliver` gives an event to a running actor, and `spawn` takes the first step of a new
+ * one.
+ *
+ * Both do the same four things. For example, when a server receives a request:
+ *
+ * 1. `runStep` passes the snapshot and the event to the machine, which returns the next snapshot and a list of effects,
+ *    such as `[respond(…), setTimer(…)]`.
+ * 2. `emitTrace` tells the observers of the trace, if there are any.
+ * 3. The new snapshot is stored.
+ * 4. `applyEffects` queues the response and the timer. The effects of a user's XState actor go through `TreeEffects`,
+ *    which keeps XState's order within a tree of actors.
+ *
+ * If the machine throws, `handleCrash` takes over. This code runs for every event, so it avoids allocations.
+ */
 
 import type { EventObject } from 'xstate'
 import { isAssertionError } from '#actor-model/base/assertion'
@@ -64,22 +78,6 @@ export class MachineCrashedError extends Error {
   }
 }
 
-/** The arguments of one step. Closures over them would take four times the memory of this record. */
-interface StepRequest {
-  readonly input: StepInput
-  readonly state: ActorSystemState
-  readonly transitions: object[] | undefined
-  readonly microsteps: TakenMicrostep[] | undefined
-}
-
-function runLogic({ input, state, transitions, microsteps }: StepRequest): MachineStepResult {
-  const { logic, snapshot, event } = input
-  if (snapshot === undefined) return logic.start(event, transitions, state, microsteps)
-  return logic.step(snapshot, event as EventObject, transitions, state, microsteps)
-}
-
-const runLogicOrRefuse = (request: StepRequest): MachineStepResult => rethrowRefusal(runLogic, request)
-
 let systemCount = 0
 
 export class ActorStepper {
@@ -87,6 +85,7 @@ export class ActorStepper {
   private readonly state: ActorSystemState
   private readonly observers: Observers
   private readonly treeEffects: TreeEffects
+  /** This run's position in the steps that earlier runs have cached. Undefined if the run uses no cache. */
   cursor: StepCursor | undefined
 
   constructor(state: ActorSystemState, observers: Observers) {
@@ -98,6 +97,7 @@ export class ActorStepper {
     })
   }
 
+  /** Runs the step in which an actor handles one event. */
   deliver(resolved: DeliverableActorEvent): void {
     const { state } = this
     const { event, item, call, channel } = resolved
@@ -138,6 +138,7 @@ export class ActorStepper {
     else this.treeEffects.apply(snapshot.identity, effects)
   }
 
+  /** Starts an actor, and runs its initial step. */
   spawn(request: SpawnRequest): void {
     const { state } = this
     const incarnation = createActorIncarnation(state, request)
@@ -181,6 +182,10 @@ export class ActorStepper {
     return isNeeded ? [] : undefined
   }
 
+  /**
+   * Returns the result of a step: from the cache if an earlier run has taken the same step, and otherwise from the
+   * machine.
+   */
   private runStep(input: StepInput, transitions?: object[], microsteps?: TakenMicrostep[]): MachineStepResult {
     if (this.cursor?.cache.isClosed) this.cursor = undefined
     const { cursor, state } = this
@@ -219,8 +224,8 @@ export class ActorStepper {
         const requested = effects[i] as Effect
         const effect = requested.do === 'setTimer' ? withDeclaration(state, actor, requested, timers) : requested
         applyEffect(state, address, actor, effect, this.boundSpawn)
-        if (i === effects.length - 1 || (effect.do !== 'spawn' && effect.do !== 'stop' && effect.do !== 'power'))
-          continue
+        const mayInvalidateActor = effect.do === 'spawn' || effect.do === 'stop' || effect.do === 'power'
+        if (!mayInvalidateActor || i === effects.length - 1) continue
         // Look the actor up again: a spawn, stop or power-off may have terminated it, or an observer may have forked the system.
         const current = state.actors.get(address)
         if (current === undefined) break
@@ -280,12 +285,16 @@ export class ActorStepper {
     if (!this.state.actors.has(item.to)) this.keepFailure(item.to, actor, error)
   }
 
+  /** Stores a final snapshot with the status `error`, so that a handle can show why the actor has ended. */
   private keepFailure(address: Address, { incarnation, snapshot }: ActorBeforeStep, error: unknown): void {
     const failed = { value: {}, context: undefined, ...snapshot, status: 'error', error }
     watchActor(this.state, incarnation)
     keepFinalSnapshot(this.state, address, incarnation, failed)
   }
 
+  /**
+   * Lets the option `recover` handle an exception with effects of the process's root. Returns whether it has done so.
+   */
   private tryRecover(
     { to: self, from, event, number: call }: EventQueueItem,
     { incarnation, snapshot }: ActorBeforeStep,
@@ -324,6 +333,7 @@ export class ActorStepper {
       Pick<ActorStepSnapshots, 'call' | 'transitions' | 'microsteps' | 'metadata'> & { channel?: string } = {},
   ): void {
     const { from, to, event, kind, key } = item
+    // A positive cause is the number of a delivery, and a negative one is the ID of an external operation.
     const cause = Math.max(0, item.cause)
     const operation = item.cause < 0 ? item.cause : undefined
     const { count: n, now: at } = this.state
@@ -349,6 +359,22 @@ export class ActorStepper {
     this.observers.notify(this.observers.trace, record, snapshots)
   }
 }
+
+/** The arguments of one step. Closures over them would take four times the memory of this record. */
+interface StepRequest {
+  readonly input: StepInput
+  readonly state: ActorSystemState
+  readonly transitions: object[] | undefined
+  readonly microsteps: TakenMicrostep[] | undefined
+}
+
+function runLogic({ input, state, transitions, microsteps }: StepRequest): MachineStepResult {
+  const { logic, snapshot, event } = input
+  if (snapshot === undefined) return logic.start(event, transitions, state, microsteps)
+  return logic.step(snapshot, event as EventObject, transitions, state, microsteps)
+}
+
+const runLogicOrRefuse = (request: StepRequest): MachineStepResult => rethrowRefusal(runLogic, request)
 
 /** An actor before a step. It has no snapshot before its initial step. */
 interface ActorBeforeStep {

@@ -1,4 +1,18 @@
-/** Faults of API requests, watches and external calls. They act where a request reaches its server, for every client. */
+/**
+ * The kinds of fault that affect API requests, watches and calls to external systems. For example, this fault answers
+ * the next request to create a pod with status 500, whichever client sends it:
+ *
+ *     faults.inject({ kind: 'fail-request', verb: 'create', resource: 'pods', status: 500, times: 1 })
+ *
+ * `REQUEST_FAULTS` has one record for each kind. Its `interceptor` says what happens to a request that `matches`:
+ *
+ * - `onRequest` is called just before the server would receive the request.
+ * - `onResponse` is called for each response or watch event, if `onRequest` has called `followResponses`.
+ * - `onProgramCall` takes the place of both for a call that a user's Node.js program makes to another server.
+ *
+ * The first two return true to let the message through, and false if the fault has taken it over.
+ * That is why helpers such as `reject` and `withhold` return a constant.
+ */
 
 import * as v from 'valibot'
 import type { EventObject } from 'xstate'
@@ -75,14 +89,6 @@ type Failure = Input<typeof FAILED>
 /** Most clients of databases have no timeout by default, so a search that kept them waiting forever would fail them all. */
 const GENERATED_SILENCE_MS = 60_000
 
-function checkAffectedRequests(filter: RequestFilter, cluster: ClusterHosts): void {
-  if (isListeningPort(filter.system ?? ''))
-    throw new UsageError(
-      `system "${filter.system}" has only a port, so it selects the responses of a Node.js program. That works only in a fault's start, or in lose-response without silent or stall. To select calls, add the host, as in "ledger${filter.system}"`,
-    )
-  checkRequestFilter(filter, cluster)
-}
-
 export const FILTERED = { positional: [], check: checkAffectedRequests, isAnnounced: true } as const
 export const ANY_REQUEST = { types: ['api.request', 'external.request'], matches: matchesRequest } as const
 const WATCHES = {
@@ -90,157 +96,6 @@ const WATCHES = {
   matches: (filter: RequestFilter, request: ApiRequest) => request.verb === 'watch' && matchesRequest(filter, request),
   includesOpenStreams: true,
 } as const
-
-/** Clients classify an error by its reason (`errors.IsConflict`). */
-const REASONS: Readonly<Record<number, string>> = {
-  400: 'BadRequest',
-  401: 'Unauthorized',
-  403: 'Forbidden',
-  404: 'NotFound',
-  405: 'MethodNotAllowed',
-  409: 'Conflict',
-  410: 'Expired',
-  413: 'RequestEntityTooLarge',
-  422: 'Invalid',
-  429: 'TooManyRequests',
-  500: 'InternalError',
-  503: 'ServiceUnavailable',
-  504: 'Timeout',
-}
-
-const INJECTED_PREFIX = 'injected by orrery fault'
-
-/** Whether a fault has made up this response, in place of the API server. */
-export const isInjectedStatus = ({ message }: Status): boolean => message.includes(INJECTED_PREFIX)
-
-function reject(
-  { request, client, number, faultId, perform }: Exchange<ServedRequest>,
-  kind: string,
-  code: number,
-): false {
-  const message = `${INJECTED_PREFIX} ${faultId} (${kind})`
-  if (isExternalRequest(request)) {
-    const failure: ExternalFailure = { type: 'external.failure', code, reason: REASONS[code] ?? '', message }
-    perform([respond(client, number, failure)])
-    return false
-  }
-  const reason = code === 409 && request.verb === 'create' ? 'AlreadyExists' : (REASONS[code] ?? '')
-  const details = code === 429 ? { retryAfterSeconds: 1 } : undefined
-  const status = newFailureStatus(code, reason, message, details)
-  perform(rejectRequest(request, client, number, status))
-  return false
-}
-
-function resetConnection({ client, number, perform }: Exchange<ServedRequest>): false {
-  perform([reset(client, number)])
-  return false
-}
-
-/** A program's own socket discards the response, so that the whole connection stays silent. */
-function silenceConnection(
-  { stall }: Loss,
-  { cluster: { system }, client, request, reportLoss }: Exchange<ServedRequest>,
-): boolean {
-  reportLoss()
-  const caller = findApiCaller(system, client, request)
-  if (caller === undefined) return false
-  deliverNow(system, createCallFaultMessage(caller, { action: stall ? 'stall' : 'silence', isHttp: true }))
-  return true
-}
-
-const keepsWaiting = ({ silent, stall }: Loss): boolean => silent === true || stall === true
-
-function checkLoss(fault: Loss, cluster: ClusterHosts): void {
-  if (fault.silent && fault.stall) throw new UsageError('lose-response: give either silent or stall, not both')
-  if (keepsWaiting(fault)) checkAffectedRequests(fault, cluster)
-  else checkRequestFilter(fault, cluster)
-}
-
-function describeLoss(fault: Loss): string {
-  if (fault.stall) return `stall halfway through the response to ${describeRequests(fault)}`
-  return `${fault.silent ? 'silently ' : ''}lose the response to ${describeRequests(fault)}`
-}
-
-function toCallFault(fault: Loss, call: string, owner: FaultOwner): CallFault {
-  if (!keepsWaiting(fault)) return { action: 'reset' }
-  // The response to HEAD is complete without the body that it announces.
-  const action = fault.stall && !call.startsWith('HEAD ') ? 'stall' : 'silence'
-  const isHttp = isHttpCall(call)
-  if (isHttp || owner === 'script') return { action, isHttp }
-  return { action, isHttp, limitMs: GENERATED_SILENCE_MS }
-}
-
-function checkFailure(fault: Failure, cluster: ClusterHosts): void {
-  checkAffectedRequests(fault, cluster)
-  if (!fault.refuse) return
-  if (fault.system === undefined)
-    throw new UsageError(
-      'fail-request: the option refuse needs the option system, which names the server, such as "redis:6379"',
-    )
-  const field = (['call', 'status', 'identical', 'skip', 'times'] as const).find((name) => fault[name] !== undefined)
-  if (field !== undefined)
-    throw new UsageError(
-      `fail-request: with refuse, the server refuses every connection, so ${field} does not apply; omit ${field}, and use start and duration`,
-    )
-}
-
-function describeFailure(fault: Failure): string {
-  const { system = '', call, status = 500 } = fault
-  if (fault.refuse) return `take ${system} down`
-  const hasNoStatus = isHostAndPort(system) && call !== undefined && !isHttpCall(call)
-  const scope = fault.identical ? ' (identical retries only)' : ''
-  return `fail ${describeRequests(fault)} with ${hasNoStatus ? 'a reset' : status}${scope}`
-}
-
-function planFailure({ refuse, system }: Failure, cluster: ClusterHosts): FaultEffect[] {
-  if (!refuse) return [{ target: 'requests', apply: () => undefined }]
-  const connections = listProgramConnections(cluster).filter(({ destination }) => destination === system)
-  // A program that never connects again has met the fault too.
-  const isShownBy: FaultEffect['isShownBy'] = ({ event }) =>
-    connections.length > 0 && event.type === 'call.fault' && (event as CallFaultEvent).fault.action === 'disconnect'
-  return [{ ...planDisconnection(connections), isShownBy }]
-}
-
-export function withhold(exchange: Exchange<ServedRequest>, delay?: number | string): false {
-  exchange.withhold(delay === undefined ? undefined : toMilliseconds(delay))
-  return false
-}
-
-export function followResponses(exchange: Exchange<ServedRequest>): true {
-  exchange.followResponses()
-  return true
-}
-
-/** Opening a watch changes nothing, so its client cannot tell a faulty request from a faulty response. */
-const isWatch = ({ request }: Exchange<ServedRequest>): boolean =>
-  !isExternalRequest(request) && request.verb === 'watch'
-
-/** A held watch can still fail. Its held events are then lost. */
-const isFailure = (event: EventObject): boolean =>
-  event.type === 'watch.failed' || (event.type === 'stream.ended' && (event as StreamEndedEvent).reason !== 'ended')
-
-/** A streaming list is a watch whose first events take the place of a list. */
-const isListed = (event: EventObject): boolean => 'isInitial' in event || 'initialEventsEnd' in event
-
-const isListOfLatest = ({ verb, options }: ApiRequest): boolean =>
-  verb === 'list'
-    ? !options?.continue && options?.resourceVersionMatch !== 'Exact'
-    : verb === 'watch' && options?.sendInitialEvents === true
-
-/**
- * A real API server answers a list without a resourceVersion consistently, and any other with a state that is no older
- * than that version. Components rely on both, as `askAPIServer` in pkg/controller/volume/pvcprotection does.
- */
-function canBeStale(request: ApiRequest, revision: number): boolean {
-  if (getClientGroup(request) !== 'components') return true
-  const oldestAccepted = request.options?.resourceVersion ?? ''
-  return oldestAccepted !== '' && Number(oldestAccepted) <= revision
-}
-
-export function findRevision({ system, options }: ClusterHosts): number | undefined {
-  const store = findLatestEtcdStore(system, listCurrentEtcdMembers(system, options))
-  return store?.revision ?? findLatestWatchCache(system, listCurrentApiServers(system, options))?.revision
-}
 
 /** Random faults spare the script's own commands, which would otherwise fail the test. */
 function pickRequests({ pick, cluster }: RandomChoices) {
@@ -437,6 +292,7 @@ export const REQUEST_FAULTS = {
         },
         onResponse(_, exchange, response: EventObject) {
           if ((response as ApiResponse).code !== 410) return true
+          // etcd has compacted the revision, so the fault ends, and the client gets the list for which it has asked.
           exchange.abandon()
           exchange.forward(exchange.request)
           return false
@@ -445,4 +301,169 @@ export const REQUEST_FAULTS = {
       pickRandom: () => ({ clients: 'components' as const }),
     },
   ),
+}
+
+/** Clients classify an error by its reason (`errors.IsConflict`). */
+const REASONS: Readonly<Record<number, string>> = {
+  400: 'BadRequest',
+  401: 'Unauthorized',
+  403: 'Forbidden',
+  404: 'NotFound',
+  405: 'MethodNotAllowed',
+  409: 'Conflict',
+  410: 'Expired',
+  413: 'RequestEntityTooLarge',
+  422: 'Invalid',
+  429: 'TooManyRequests',
+  500: 'InternalError',
+  503: 'ServiceUnavailable',
+  504: 'Timeout',
+}
+
+const INJECTED_PREFIX = 'injected by orrery fault'
+
+/** Whether a fault has made up this response, in place of the API server. */
+export const isInjectedStatus = ({ message }: Status): boolean => message.includes(INJECTED_PREFIX)
+
+/** Answers a request with an error in the server's name, so that the server never sees the request. */
+function reject(
+  { request, client, number, faultId, perform }: Exchange<ServedRequest>,
+  kind: string,
+  code: number,
+): false {
+  const message = `${INJECTED_PREFIX} ${faultId} (${kind})`
+  if (isExternalRequest(request)) {
+    const failure: ExternalFailure = { type: 'external.failure', code, reason: REASONS[code] ?? '', message }
+    perform([respond(client, number, failure)])
+    return false
+  }
+  const reason = code === 409 && request.verb === 'create' ? 'AlreadyExists' : (REASONS[code] ?? '')
+  const details = code === 429 ? { retryAfterSeconds: 1 } : undefined
+  const status = newFailureStatus(code, reason, message, details)
+  perform(rejectRequest(request, client, number, status))
+  return false
+}
+
+function resetConnection({ client, number, perform }: Exchange<ServedRequest>): false {
+  perform([reset(client, number)])
+  return false
+}
+
+/** A program's own socket discards the response, so that the whole connection stays silent. */
+function silenceConnection(
+  { stall }: Loss,
+  { cluster: { system }, client, request, reportLoss }: Exchange<ServedRequest>,
+): boolean {
+  reportLoss()
+  const caller = findApiCaller(system, client, request)
+  if (caller === undefined) return false
+  deliverNow(system, createCallFaultMessage(caller, { action: stall ? 'stall' : 'silence', isHttp: true }))
+  return true
+}
+
+const keepsWaiting = ({ silent, stall }: Loss): boolean => silent === true || stall === true
+
+function checkAffectedRequests(filter: RequestFilter, cluster: ClusterHosts): void {
+  if (isListeningPort(filter.system ?? ''))
+    throw new UsageError(
+      `system "${filter.system}" has only a port, so it selects the responses of a Node.js program. That works only in a fault's start, or in lose-response without silent or stall. To select calls, add the host, as in "ledger${filter.system}"`,
+    )
+  checkRequestFilter(filter, cluster)
+}
+
+function checkLoss(fault: Loss, cluster: ClusterHosts): void {
+  if (fault.silent && fault.stall) throw new UsageError('lose-response: give either silent or stall, not both')
+  if (keepsWaiting(fault)) checkAffectedRequests(fault, cluster)
+  else checkRequestFilter(fault, cluster)
+}
+
+function describeLoss(fault: Loss): string {
+  if (fault.stall) return `stall halfway through the response to ${describeRequests(fault)}`
+  return `${fault.silent ? 'silently ' : ''}lose the response to ${describeRequests(fault)}`
+}
+
+/** Translates `lose-response` into what the socket of a user's Node.js program does with one call. */
+function toCallFault(fault: Loss, call: string, owner: FaultOwner): CallFault {
+  if (!keepsWaiting(fault)) return { action: 'reset' }
+  // The response to HEAD is complete without the body that it announces.
+  const action = fault.stall && !call.startsWith('HEAD ') ? 'stall' : 'silence'
+  const isHttp = isHttpCall(call)
+  if (isHttp || owner === 'script') return { action, isHttp }
+  return { action, isHttp, limitMs: GENERATED_SILENCE_MS }
+}
+
+function checkFailure(fault: Failure, cluster: ClusterHosts): void {
+  checkAffectedRequests(fault, cluster)
+  if (!fault.refuse) return
+  if (fault.system === undefined)
+    throw new UsageError(
+      'fail-request: the option refuse needs the option system, which names the server, such as "redis:6379"',
+    )
+  const field = (['call', 'status', 'identical', 'skip', 'times'] as const).find((name) => fault[name] !== undefined)
+  if (field !== undefined)
+    throw new UsageError(
+      `fail-request: with refuse, the server refuses every connection, so ${field} does not apply; omit ${field}, and use start and duration`,
+    )
+}
+
+function describeFailure(fault: Failure): string {
+  const { system = '', call, status = 500 } = fault
+  if (fault.refuse) return `take ${system} down`
+  const hasNoStatus = isHostAndPort(system) && call !== undefined && !isHttpCall(call)
+  const scope = fault.identical ? ' (identical retries only)' : ''
+  return `fail ${describeRequests(fault)} with ${hasNoStatus ? 'a reset' : status}${scope}`
+}
+
+/** With `refuse`, the fault also closes the connections that programs already have to the server. */
+function planFailure({ refuse, system }: Failure, cluster: ClusterHosts): FaultEffect[] {
+  if (!refuse) return [{ target: 'requests', apply: () => undefined }]
+  const connections = listProgramConnections(cluster).filter(({ destination }) => destination === system)
+  // A program that never connects again has met the fault too.
+  const isShownBy: FaultEffect['isShownBy'] = ({ event }) =>
+    connections.length > 0 && event.type === 'call.fault' && (event as CallFaultEvent).fault.action === 'disconnect'
+  return [{ ...planDisconnection(connections), isShownBy }]
+}
+
+/** Holds a message back for `delay`, or else until the fault ends. */
+export function withhold(exchange: Exchange<ServedRequest>, delay?: number | string): false {
+  exchange.withhold(delay === undefined ? undefined : toMilliseconds(delay))
+  return false
+}
+
+/** Lets a request through, and has its responses passed to `onResponse`. */
+export function followResponses(exchange: Exchange<ServedRequest>): true {
+  exchange.followResponses()
+  return true
+}
+
+/** Opening a watch changes nothing, so its client cannot tell a faulty request from a faulty response. */
+const isWatch = ({ request }: Exchange<ServedRequest>): boolean =>
+  !isExternalRequest(request) && request.verb === 'watch'
+
+/** A held watch can still fail. Its held events are then lost. */
+const isFailure = (event: EventObject): boolean =>
+  event.type === 'watch.failed' || (event.type === 'stream.ended' && (event as StreamEndedEvent).reason !== 'ended')
+
+/** A streaming list is a watch whose first events take the place of a list. */
+const isListed = (event: EventObject): boolean => 'isInitial' in event || 'initialEventsEnd' in event
+
+/** Whether a request starts a list without asking for an exact revision. Only such a list can be made stale. */
+const isListOfLatest = ({ verb, options }: ApiRequest): boolean =>
+  verb === 'list'
+    ? !options?.continue && options?.resourceVersionMatch !== 'Exact'
+    : verb === 'watch' && options?.sendInitialEvents === true
+
+/**
+ * A real API server answers a list without a resourceVersion consistently, and any other with a state that is no older
+ * than that version. Components rely on both, as `askAPIServer` in pkg/controller/volume/pvcprotection does.
+ */
+function canBeStale(request: ApiRequest, revision: number): boolean {
+  if (getClientGroup(request) !== 'components') return true
+  const oldestAccepted = request.options?.resourceVersion ?? ''
+  return oldestAccepted !== '' && Number(oldestAccepted) <= revision
+}
+
+export function findRevision({ system, options }: ClusterHosts): number | undefined {
+  const store = findLatestEtcdStore(system, listCurrentEtcdMembers(system, options))
+  return store?.revision ?? findLatestWatchCache(system, listCurrentApiServers(system, options))?.revision
 }

@@ -1,6 +1,16 @@
 /**
- * One step of an ordinary XState machine. XState computes the transition, and everything that it would do to other
- * actors or to its clock becomes an effect, in the same order. The methods follow those of XState's class `Actor`.
+ * Computes one step of an ordinary XState machine, such as one that a test has spawned.
+ *
+ * XState computes the transition. An `XStateStep` takes the place of XState's class `Actor`, whose methods it follows.
+ * Whatever the machine would do to other actors or to its clock becomes an effect, in the same order:
+ *
+ *     sendTo(child, event)         send(address, event)
+ *     after: { 1000: 'next' }      setTimer(key, 1000, event)
+ *     invoke: { src: machine }     spawn(address, machineId, input)
+ *
+ * An instance serves one step. The first step is `initialize(input).start()`, and each later one is `process(event)`.
+ * Both return the next snapshot and the effects. Meanwhile, XState calls back the methods from `execute` on, through
+ * the scope that `createActorScope` builds.
  */
 
 import type {
@@ -161,6 +171,7 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
     return this.finish()
   }
 
+  /** Computes the transition for one event. */
   process(event: EventObject): XStateStepResult {
     const before = this.xstate
     this.recordChildOutcome(event)
@@ -169,12 +180,14 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
       this.xstate = this.logic.transition(before, event, this.scope)
       for (const action of this.deferred) action()
     })
+    // A stub, which replaces a promise, callback or observable, has nothing to report if it has ignored the event.
     const isIdleStub = this.logic instanceof StubLogic && this.xstate === before
     if (event.type === STOP_EVENT) this.effects.push(stop(this.address))
     else if (!isIdleStub) this.notifyParent()
     return this.finish()
   }
 
+  /** Remembers the last error of a child, and whether that child has succeeded since. */
   private recordChildOutcome(event: AnyEventObject): void {
     const { lastError } = this
     if (lastError !== undefined && event.type === `xstate.done.actor.${lastError.childId}`)
@@ -201,12 +214,14 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
     if (this.identity.parent === undefined || bypassesParent) throw error
   }
 
+  /** Sends the parent the event that the new snapshot calls for, if any, such as `xstate.done.actor.ID`. */
   private notifyParent(): void {
     const { parent } = this.identity
     const event = toParentEvent(this.identity, this.xstate as AnyMachineSnapshot)
     if (parent !== undefined && event !== undefined) this.send(parent.actorAddress, event)
   }
 
+  /** Builds the step's result, whose snapshot wraps XState's own. */
   private finish(): XStateStepResult {
     this.phase = 'finished'
     const { identity, effects, emitted, transitions, microsteps, childCount, children } = this
@@ -229,6 +244,7 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
     return { snapshot: snapshot satisfies XStateActorSnapshot, effects, transitions, microsteps }
   }
 
+  /** Runs an action that XState has resolved. Before `start`, the action is only queued. */
   execute(action: ExecutableAction): void {
     if (this.phase === 'created') return this.defer(() => this.execute(action))
     const { type, info, params, exec } = action
@@ -240,11 +256,13 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
     else if (exec !== undefined) this.callAction(action)
   }
 
+  /** Calls one of the user's own actions, and notes whether it returns a promise or depends on the clock. */
   private callAction({ type, info, params, exec }: ExecutableAction): void {
     if (Object.prototype.toString.call(exec) === '[object AsyncFunction]') refuseAsyncAction(this.address, type)
     const { reads } = this.globals
     const readCount = reads.length
     const effectCount = this.effects.length
+    // The proxy notices whether the action asks for `self` or `system`, through which it could send an event.
     let takesActor = false
     const args = new Proxy(info as object, {
       get(target, key) {
@@ -308,11 +326,13 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
     return Object.fromEntries(this.tree.listRegisteredActors())
   }
 
+  /** Sets a timer for an `after`, or for an event with a `delay`. */
   schedule(to: ActorReference, event: EventObject, delayMs: number, id: string | undefined): void {
     const keys = this.getTimerKeys()
     const key = id ?? findUnusedTimerKey(keys)
     if (keys.has(key) && !key.startsWith('xstate.after.')) refuseOverlappingTimer(this.address, key)
     keys.add(key)
+    // A timer fires only at its own actor, which then passes a delayed event on to another receiver.
     const due = to === this.self ? event : { type: DELAYED_SEND, to: getAddress(to), event }
     this.effects.push(setTimer(key, delayMs, due))
   }
@@ -331,6 +351,9 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
     return `x:${++this.childCount}`
   }
 
+  /**
+   * Gives a child that XState has just created an address, and computes its initial snapshot. `startChild` spawns it.
+   */
   createChild(actor: AnnouncedChild): void {
     const { id, src, logic } = actor
     const { input, systemId, syncSnapshot } = actor.options

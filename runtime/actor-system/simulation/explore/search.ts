@@ -1,4 +1,13 @@
-/** Breadth-first search of the states of a simulation, which yields shortest counterexamples. */
+/**
+ * `exploreStateSpace`, which tries every order in which the messages, timers and faults of a simulation can happen.
+ *
+ * If two messages are in flight, for example, the search forks the simulation twice, and delivers a different message
+ * first in each fork. If both orders lead to states with the same *fingerprint*, it goes on from only one of them.
+ *
+ * `run` visits the states breadth-first, so the first violation that it finds has a shortest counterexample. For each
+ * state, `expand` checks the properties, and `advance` makes each possible move on a fork. If no state violates a
+ * property, `findDoubt` decides whether the search has checked enough to pass.
+ */
 
 import * as v from 'valibot'
 import { getErrorMessage } from '#actor-model/base/error-message'
@@ -42,6 +51,7 @@ interface StateNode {
   /** The states that lead here in one step without a fault. */
   readonly predecessors: StateNode[]
 }
+/** A state that waits to be expanded. Unlike its node, it keeps a whole actor system alive. */
 interface State {
   readonly node: StateNode
   readonly system: ActorSystem
@@ -90,6 +100,7 @@ export class StateSpaceSearch {
   private readonly options: Required<ExplorationOptions>
   private readonly fingerprinter: SearchFingerprinter
   private readonly visited = new Map<string, StateNode>()
+  /** The states in which nothing more can happen without a fault. */
   private readonly terminalNodes = new Set<StateNode>()
   private readonly gaps: SearchGaps
   private readonly frozen = new WeakSet<object>()
@@ -132,17 +143,6 @@ export class StateSpaceSearch {
     return this.conclude(this.findDoubt())
   }
 
-  private enqueue(key: string, state: Omit<State, 'node'>, frontier: State[]): StateNode {
-    this.gaps.observe(state.system)
-    const node = this.visited.get(key) ?? { path: state.path, fewestFaults: Infinity, predecessors: [] }
-    if (node.fewestFaults <= state.faultCount) return node
-    node.fewestFaults = state.faultCount
-    this.visited.set(key, node)
-    freezeContexts(state.system, this.frozen)
-    frontier.push({ ...state, node })
-    return node
-  }
-
   /** Checks a state, and adds its unvisited successors to `frontier`. */
   private expand(state: State, frontier: State[]): Violation | undefined {
     const { faults, maxFaults } = this.options
@@ -160,6 +160,7 @@ export class StateSpaceSearch {
     return violation
   }
 
+  /** Makes one move on a fork of `state`, and enqueues the resulting state. Returns a violation if a machine throws. */
   private advance(
     state: State,
     move: ExplorationChoice | SimulationFault,
@@ -200,6 +201,19 @@ export class StateSpaceSearch {
     const node = this.enqueue(key, { system, path, faultCount: state.faultCount + Number(isFault) }, frontier)
     if (!isFault) node.predecessors.push(state.node)
     return undefined
+  }
+
+  /** Returns the node with the fingerprint `key`, and adds the state to `frontier` unless it has been visited. */
+  private enqueue(key: string, state: Omit<State, 'node'>, frontier: State[]): StateNode {
+    this.gaps.observe(state.system)
+    const node = this.visited.get(key) ?? { path: state.path, fewestFaults: Infinity, predecessors: [] }
+    // A known state is expanded again only if it was now reached with fewer faults, which leaves more to inject.
+    if (node.fewestFaults <= state.faultCount) return node
+    node.fewestFaults = state.faultCount
+    this.visited.set(key, node)
+    freezeContexts(state.system, this.frozen)
+    frontier.push({ ...state, node })
+    return node
   }
 
   /** Evaluates properties while the user's simulation shows the state, so that its handles read that state too. */
@@ -265,6 +279,7 @@ export class StateSpaceSearch {
   /** Returns the nearest state from which no terminal state can be reached without a further fault. */
   private findEndlessState(): StateNode | undefined {
     const canEnd = new Set(this.terminalNodes)
+    // The loop also visits the nodes that it adds, so it walks backwards through the whole graph.
     for (const { predecessors } of canEnd) for (const node of predecessors) canEnd.add(node)
     return [...this.visited.values()].find((node) => !canEnd.has(node))
   }
