@@ -1,4 +1,18 @@
-/** Connects a test to a fresh namespace of a real cluster, through the user's kubectl. */
+/**
+ * Connects a test to a fresh namespace of a real cluster, through the user's kubectl. A test is synchronous, so a
+ * worker thread does the I/O, and each method here blocks until that thread has answered. `RealConnection` documents
+ * the methods.
+ *
+ * The namespace has two names. The test uses an alias, usually `default`, and the server has a random name such as
+ * `orrery-3f9a01c2de`. Commands and requests are translated on their way out, and results on their way back.
+ * `Connection.namespace` is the alias, whereas `options.namespace` is the real name.
+ *
+ * The guards are the RBAC rules, the admission policy and the Pod Security labels that confine the test to its
+ * namespace. If one of them denies a request, the test is inconclusive.
+ *
+ * There are two time scales. `readClock()`, `clockMs` and `epochMs` are Unix times. All other points in time count from
+ * `epochMs`, when the namespace was ready.
+ */
 import { randomBytes } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -51,7 +65,8 @@ export interface SandboxConnection extends RealConnection {
  * @param report Receives lines for the user: the context, before the first write; the namespaces of other runs;
  *   interruptions; and what the cleanup could not do.
  * @param options.alias What the test calls its namespace. Default `'default'`.
- * @throws {RealClusterError} When the cluster cannot be reached, is not marked for tests, or cannot confine a test.
+ * @throws {RealClusterError} When the cluster cannot be reached, cannot confine a test, or is not marked for tests by
+ *   the label `kube-orrery/disposable=true` on its namespace kube-system.
  */
 export function connectToRealCluster(
   context: string,
@@ -90,6 +105,7 @@ class Connection implements SandboxConnection {
   private readonly report: (line: string) => void
   private readonly commands = new Map<number, PreparedCommand>()
   private readonly requestTitles = new Map<number, string>()
+  /** `web` for each text such as `web.default` that the test has sent. See `checkAmbiguousHosts`. */
   private readonly ambiguousHosts = new Set<string>()
   /** The connection is known to have worked until this time. */
   private confirmedMs = 0
@@ -115,11 +131,16 @@ class Connection implements SandboxConnection {
     return Math.floor(readClock() - this.epochMs)
   }
 
+  /**
+   * Returns the next event if it has arrived by `untilMs`, and moves the test's time to its arrival. Otherwise, it
+   * moves that time to `untilMs`, and returns undefined. A later event stays in the queue.
+   */
   receive(untilMs: number): TimedRealEvent | undefined {
     const { client, epochMs } = this
     client.awaitEvent(epochMs + untilMs)
     if (client.events.length === 0 && this.confirmedMs < untilMs) this.confirmSilence(untilMs)
     const [next] = client.events
+    // An event never lies in the test's past. Without an event, `atMs` is Infinity, so that the test reaches `untilMs`.
     const atMs = Math.max(this.reachedMs, Math.floor((next?.clockMs ?? Infinity) - epochMs))
     this.reachedMs = Math.max(this.reachedMs, Math.min(atMs, untilMs))
     if (next === undefined || atMs > untilMs) return undefined
@@ -137,6 +158,7 @@ class Connection implements SandboxConnection {
 
   start(id: number, line: KubectlCommandLine, { streams = false, isEncoded = false }: StartOptions = {}): void {
     const command = prepareCommand(line, this.options, join(this.options.folder, `command-${id}`))
+    // Only the pod that sends the test's HTTP requests gets encoded input, which is passed on as it is.
     if (!isEncoded) this.checkAmbiguousHosts([command.argv, command.stdin, command.files.map(({ content }) => content)])
     this.commands.set(id, command)
     this.client.call('start', id, command, { streams, isEncoded })
@@ -184,11 +206,16 @@ class Connection implements SandboxConnection {
       )
   }
 
-  /** A delayed event may have happened at any time of the interruption, so no wait may be decided in that period. */
+  /**
+   * Puts events in front of the queue that tell the test of an interruption which has just ended. A delayed event may
+   * have happened at any time of the interruption, so no wait may be decided in that period. The test treats its
+   * objects as outdated from an `interruption` until the next `heartbeat`, which says that all watches are connected.
+   */
   private markInterruption(untilMs: number): void {
     const { events } = this.client
     const heartbeat = { type: 'heartbeat' } as const
     const hasDelayedEvents = events.some(({ event }) => event.type !== 'heartbeat')
+    // The watches have caught up and found nothing, so the objects were current all along.
     if (!hasDelayedEvents) {
       events.unshift({ event: heartbeat, clockMs: this.epochMs + untilMs })
       return
@@ -212,6 +239,7 @@ class Connection implements SandboxConnection {
     const services = [...plannedServices, ...this.client.call('listServiceNames')]
     const name = services.find((each) => this.ambiguousHosts.has(each))
     if (name === undefined) return
+    // Each name is refused only once, although every later result is checked again.
     this.ambiguousHosts.delete(name)
     throw createGuardError(
       `The text "${name}.${this.namespace}"`,
@@ -219,6 +247,7 @@ class Connection implements SandboxConnection {
     )
   }
 
+  /** Converts an event of the worker for the test. Throws if it shows a guard's denial or an outage of the server. */
   private interpret(event: WorkerEvent): RealEvent {
     if (event.type === 'exit' || event.type === 'response') this.checkAmbiguousHosts()
     if (event.type === 'exit') return this.interpretExit(event)
@@ -259,7 +288,10 @@ class Connection implements SandboxConnection {
     return { type: 'exit', id, result }
   }
 
-  /** Returns Helm's plan as the test sees it, unless its objects are refused. */
+  /**
+   * Returns Helm's plan as the test sees it, unless its objects are refused. The plan is the output of the
+   * `--dry-run=server` that precedes each installation or upgrade.
+   */
   private acceptPlan(plan: string): string {
     const objects = checkHelmPlan(plan, this.options, this.resources)
     const services = objects.filter(({ kind }) => kind === 'Service').map(({ metadata }) => metadata?.name)

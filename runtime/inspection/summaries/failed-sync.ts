@@ -1,4 +1,8 @@
-/** Finds the work of a kubelet that a pod's status reports. */
+/**
+ * Finds the step in which a kubelet failed to start a container, given the later write of the pod's status that reports
+ * the failure. For example, for a write that shows `ErrImagePull`, the inspector can then show the pod worker at the
+ * failed pull, and not at the moment of the write.
+ */
 
 import type { Pod } from '#protocol/objects'
 import { describePodState } from '#runtime/cluster-state/queries/pod-state'

@@ -1,7 +1,17 @@
 /**
- * A coverage-guided search for machines whose context is too large to enumerate. It replays recorded histories, keeps
- * the shortest known path to each state and transition, and tries other events at the end of each such path.
- * It then does the same for pairs of parallel states.
+ * A coverage-guided search for machines whose context is too large to enumerate, such as the kubelet's.
+ * `createMachineModel` turns the result into paths for model-based tests.
+ *
+ * `add` replays histories, which are the events that the machine's actors have received in a simulated cluster. It
+ * keeps the shortest known path to each state and transition, and tries other events at the end of each such path. For
+ * example, a history has a 404 only as the response to its tenth read of a pod. Trying that response at the first read
+ * gives a shorter path to the same transition. `searchPairs` then does the same for pairs of parallel states.
+ *
+ * - A `ModelNode` is a snapshot together with the event that has led to it. Here, a `step` is the node after a `node`.
+ * - A `Stimulus` is an event to send, with its time and sender (`delivery`). If the machine was waiting for the event,
+ *   `cause` is the key in `node.pending`: `timer:KEY`, `synced:KEY` for a disk, or `channel:NAME` for a request.
+ * - A sample is a recorded stimulus that is tried again elsewhere. Its kind says where it fits, and is no Kubernetes
+ *   kind: see `getRequestKind` and `getMessageKind`.
  */
 import type { EventObject } from 'xstate'
 import { listStateNodes } from '#runtime/actor-system/statechart/coverage'
@@ -16,7 +26,7 @@ import {
 } from './search.ts'
 import { listHandledEventTypes, type ModelEvent, type ModelNode, type Stimulus, stepMachine } from './step.ts'
 
-const MAX_SAMPLES_PER_TYPE = 8
+const MAX_SAMPLES_PER_KIND = 8
 /** The number of steps after which the search for pairs of parallel states ends. */
 const MAX_PAIR_STEPS = 2_000
 
@@ -33,6 +43,7 @@ export class GuidedSearch {
    * receiver and event type. Each group keeps the latest event for each transition.
    */
   private readonly samples = new Map<string, Map<object | undefined, Stimulus>>()
+  /** The error responses that any machine has received. Each is tried for every request of the same protocol. */
   private readonly failures = new Map<string, EventObject>()
 
   constructor(settings: SearchSettings, triesEventsWithoutPayload: boolean) {
@@ -81,6 +92,8 @@ export class GuidedSearch {
         this.settings.log.limits.add('maxStates')
         continue
       }
+      // An edge's `target` differs from its `step` only if it leads to a node that is known already, which a tree has
+      // not.
       for (const step of missing.reverse())
         graph
           .set(step, [])
@@ -120,6 +133,7 @@ export class GuidedSearch {
   }
 
   private replay([start, ...stimuli]: readonly Stimulus[]): void {
+    // The first history's start is the root. A later one may have another input, and becomes a child of that root.
     let node = { ...stepMachine(this.settings.machine, undefined, start as Stimulus), depth: this.hasStarted ? 1 : 0 }
     this.settings.log.addStep(node)
     this.keepIfShorter(node)
@@ -131,6 +145,8 @@ export class GuidedSearch {
       const step = tryStep(this.settings, node, stimulus)
       if (step === undefined) return
       if (step.transitions.length === 0) {
+        // An ignored event is left out of the path. A timer or a response stays in it, because it may end an entry of
+        // `pending`.
         node = cause === undefined ? node : step
         continue
       }
@@ -147,16 +163,22 @@ export class GuidedSearch {
   }
 
   private getSamples(kind: string): Stimulus[] {
-    return [...(this.samples.get(kind)?.values() ?? [])].slice(-MAX_SAMPLES_PER_TYPE)
+    return [...(this.samples.get(kind)?.values() ?? [])].slice(-MAX_SAMPLES_PER_KIND)
   }
 
-  /** Lists the events to try at a node, each with the metadata of its delivery. */
+  /**
+   * Lists the events to try at a node: its timers, disk syncs and broken connections, then responses to its open
+   * requests, recorded messages, the user's events, and events without a payload.
+   */
   listStimuli(node: ModelNode, userEvents = this.settings.events(node.snapshot)): Stimulus[] {
     const {
       snapshot,
       pending,
       stimulus: { delivery: last },
     } = node
+    // A sample keeps its sender, the `call` ID under which it is answered, and its time, unless the path is already
+    // later. The receiver and the seed are the path's own. Only a response has a `channel`, and only a start has a
+    // `disk`.
     const redeliver = (sample: Stimulus, changes = {}): Stimulus => {
       const { from = '', call = 0, at = 0 } = sample.delivery ?? {}
       return {
@@ -168,6 +190,7 @@ export class GuidedSearch {
     for (const [cause, { effect }] of pending) {
       if (effect.do !== 'call' && effect.do !== 'stream') continue
       const failures = [...this.failures.values()].filter((event) => getProtocol(event) === getProtocol(effect.event))
+      // A response arrives at once, on the channel of this request.
       for (const sample of [
         ...this.getSamples(getRequestKind(node, cause) ?? ''),
         ...failures.map((event) => ({ event })),
@@ -204,8 +227,10 @@ function listStatePairs({ snapshot }: ModelNode): string[] {
   return ids.flatMap((first, index) => ids.slice(index + 1).map((second) => `${first} ${second}`))
 }
 
+/** Returns `api` for both `api.request` and `api.response`. */
 const getProtocol = ({ type }: EventObject): string | undefined => type.split('.')[0]
 
+/** Returns a key that is equal for events of one type to one actor. */
 const getMessageKind = ({ stimulus }: ModelNode, type: string): string => `${stimulus.delivery?.self} ${type}`
 
 /** Returns a key that is equal for requests whose responses have the same shape. */

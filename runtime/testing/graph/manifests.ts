@@ -1,4 +1,7 @@
-/** Builds the small manifests of the sample runs. */
+/**
+ * Builds the small manifests of the sample runs in runs/, which are the scenarios from which `createMachineModel`
+ * records realistic events for the built-in machines.
+ */
 import type { ApiObject } from '#protocol/objects'
 
 export const buildObject = (

@@ -1,10 +1,20 @@
 /**
- * The files that stand for the container's image: the program's package on the host, and what Node resolves from it.
+ * The files that stand for the image of a container that runs the user's Node.js program. Nothing is copied:
+ * `findImageEntry` maps a path in the container to a file on the host, which is the machine that runs the test.
  *
- * An installed dependency may be anywhere on the host, such as in a parent's `node_modules` or in pnpm's store.
- * It is placed in the package's `node_modules`, or in that of its first dependent if the package resolves the name
- * differently. The user's other packages, as in a workspace, are placed in `/app-linked-1` and so on. Every other
- * way to a package is a link. So modules resolve as on the host, and no path names a host's folder.
+ *     /app/src/server.js          /home/me/shop/src/server.js
+ *     /app/node_modules/express   wherever Node finds express from /home/me/shop, such as in pnpm's store
+ *     /app-linked-1               /home/me/shared, a package of the same workspace
+ *     /app/.env                   withheld: the program does not see it
+ *
+ * There are three kinds of package. To place one is to give its folder a path in the container, on first use.
+ * - The main package has the program's entry file. It is `source.root` on the host, and is placed at `packageFolder`,
+ *   by default `/app`.
+ * - A dependency is installed in some `node_modules`. It is placed in the main package's `node_modules`, or in that of
+ *   its first dependent if the main package resolves the name differently.
+ * - A linked package is other code of the user, as in a workspace. It is placed at `/app-linked-1` and so on.
+ *
+ * Every other way to a package is a link. So modules resolve as on the host, and no path names a host's folder.
  */
 import { basename, dirname, join, posix, relative, sep } from 'node:path'
 import { BUILD_OUTPUT, SECRET } from '../../hidden-files.ts'
@@ -12,6 +22,7 @@ import { listSourceCandidates } from '../../messages.ts'
 import { packageFolder, source, start } from '../kernel.ts'
 import { listOnHost, resolveOnHost, statOnHost } from './host-disk.ts'
 
+/** A file, directory or link of the image. */
 export interface ImageEntry {
   readonly kind: 'file' | 'directory' | 'link'
   readonly size: number
@@ -23,7 +34,7 @@ export interface ImageEntry {
 }
 
 const MODULES = 'node_modules'
-/** Inside the package, its `package.json` and its dependencies would apply to the other packages too. */
+/** Inside the main package, its `package.json` and its dependencies would apply to the linked packages too. */
 const LINKED_PACKAGE_PREFIX = '/app-linked-'
 const EMPTY_DIRECTORY: ImageEntry = { kind: 'directory', size: 0 }
 
@@ -43,6 +54,7 @@ let linkedPackageCount = 0
 export const getParent = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/'
 export const getName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
+/** Whether a path in the container is inside the main package or a linked one. */
 export const isInPackage = (path: string): boolean =>
   path.startsWith(posix.join(packageFolder, '/')) || path.startsWith(LINKED_PACKAGE_PREFIX)
 
@@ -94,25 +106,31 @@ function listSearchFolders(hostFolder: string): readonly string[] {
   return folders
 }
 
+/**
+ * Returns the `node_modules` inside a folder. For a package, it also has what Node would find further up on the host,
+ * because the package has other parents in the container.
+ */
 function findModulesFolder(hostFolder: string): ImageEntry | undefined {
   const own = resolveFolders([hostFolder + sep + MODULES])
   const placement = placements.get(hostFolder)
   if (placement === undefined) return mergeFolders(own)
   const inherited = listSearchFolders(dirname(hostFolder))
-  // A hoisted dependency usually finds the others in the package's `node_modules`, which is cheaper than through links.
+  // A hoisted dependency lies in the main package's `node_modules`, and on the host it inherits the same folders as the
+  // main package. Node then finds the others by going up in the container, which is cheaper than through links.
   const isHoisted = placement === toTopPath(placement) && inherited.join() === listSearchFolders(source.root).join()
   return mergeFolders(isHoisted ? own : [...own, ...inherited])
 }
 
-/** Returns the path that the dependency at `path` would have in the package's own `node_modules`. */
+/** Returns the path that the dependency at `path` would have in the main package's `node_modules`. */
 const toTopPath = (path: string): string => posix.join(packageFolder, MODULES, path.split(`/${MODULES}/`).at(-1) ?? '')
 
-/** The package itself does not count as installed, even in a `node_modules`. */
+/** Whether a path is inside a `node_modules`. One that holds the main package itself does not count. */
 function isInstalled(hostPath: string): boolean {
   const path = hostPath.startsWith(source.root + sep) ? hostPath.slice(source.root.length) : hostPath
   return path.split(sep).includes(MODULES)
 }
 
+/** Looks up a name in a `node_modules`, and places the package if it has no path in the container yet. */
 function findDependency(path: string, searchFolders: readonly string[]): ImageEntry | undefined {
   const name = getName(path)
   const candidates = searchFolders.map((folder) => folder + sep + name).filter(hasExactName)
@@ -124,7 +142,7 @@ function findDependency(path: string, searchFolders: readonly string[]): ImageEn
   // A workspace's package is the user's own code, which Node and this runtime recognize by its path.
   const isWorkspaceLink = nearest?.kind === 'link' && !isInstalled(hostPath)
   if (isWorkspaceLink) return createLink(findContainerPath(hostPath) ?? placeLinkedPackage(hostPath))
-  // This lookup places the dependency at the top, if the package resolves the same one.
+  // If the main package resolves the same dependency, this lookup places it at the top, whoever has asked for it first.
   const topPath = toTopPath(path)
   if (topPath !== path) findImageEntry(topPath)
   const knownPath = findContainerPath(hostPath)
@@ -133,12 +151,18 @@ function findDependency(path: string, searchFolders: readonly string[]): ImageEn
   return readEntry(hostPath)
 }
 
-/** The folders that hold the entry do not count, whatever their names. */
+/**
+ * Whether a path has a name such as `.env` or `.ssh`. The second test leaves out the folders above the program's entry
+ * file, so that a project inside `~/.docker` is not withheld as a whole.
+ */
 function isSecret(hostPath: string): boolean {
   return SECRET.test(hostPath) && SECRET.test(relative(join(source.root, source.entry), hostPath))
 }
 
-/** Any hidden file may hold a secret, unless a build or an installation has made it. Results differ between runs. */
+/**
+ * Whether the program may not see a file. Any hidden file may hold a secret, unless a build or an installation has made
+ * it. The folder `orrery-results` is withheld too, because its reports change from one test run to the next.
+ */
 function isWithheld(hostPath: string): boolean {
   if (isSecret(hostPath)) return true
   const name = basename(hostPath)
@@ -168,7 +192,11 @@ function findChild(path: string, hostFolder: string): ImageEntry | undefined {
   return withhold(path)
 }
 
-/** @param path An absolute path, with no link before its last name. */
+/**
+ * Returns what the image has at a path in the container, or undefined if that is missing or withheld.
+ *
+ * @param path An absolute path, with no link before its last name.
+ */
 export function findImageEntry(path: string): ImageEntry | undefined {
   if (entries.has(path)) return entries.get(path)
   const parent = findImageEntry(getParent(path))
@@ -216,7 +244,8 @@ export function findOutsideImport(specifier: string, importer: string): string |
   const hostPath = join(hostImporter, '..', specifier)
   const staysInside = findContainerPath(hostPath) === posix.join(importer, '..', specifier)
   if (staysInside) return undefined
-  // Only a module opens its folder to the program. What the host lacks may be on a volume.
+  // Exposing a file makes its whole package readable, so that is done only if the host has such a module. Otherwise the
+  // import stays as it is, because the file may be on a volume.
   const candidates = [...listSourceCandidates(hostPath), join(hostPath, 'package.json')]
   const isSpeltExactly = (path: string) =>
     listAncestors(path).every((each) => hostImporter.startsWith(join(each, sep)) || hasExactName(each))

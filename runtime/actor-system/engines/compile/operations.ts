@@ -1,6 +1,9 @@
 /**
- * Resolves a machine's actions, guards and delays by name at compile time. Implementations that were not built with
- * `createActionHelpers` are rejected.
+ * Resolves a machine's actions, guards and delays by name, into records that the compiled engine calls without XState.
+ * For example, `after: { 500: 'idle' }` gives a `setTimer` action on entry and a `cancel` action on exit.
+ *
+ * It also rejects what that engine cannot run, and says what to write instead: implementations that were not built with
+ * `createActionHelpers`, `invoke`, `output`, wildcard events, routes, and targets that cannot be active together.
  */
 import type { AnyStateMachine, AnyStateNode, EventObject } from 'xstate'
 import {

@@ -1,4 +1,7 @@
-/** Counts assertions, so that a test whose assertions all pass can be told from a test that checks nothing. */
+/**
+ * The `assert` that a scenario receives, and a counter of assertions, by which a test whose assertions all pass can be
+ * told from a test that checks nothing.
+ */
 
 import { createCustomEqual } from 'fast-equals'
 import * as v from 'valibot'
@@ -47,6 +50,7 @@ export class AssertionCounter {
 const messageSchema = v.optional(stringSchema)
 const patternSchema = v.instance(RegExp, expecting('a regular expression'))
 
+/** The advice for a test that uses one of these names from `node:assert`. */
 const CURES = {
   strictEqual: 'Write assert.equal, which is strict.',
   notStrictEqual: 'Write assert.notEqual, which is strict.',

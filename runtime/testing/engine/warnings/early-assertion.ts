@@ -2,6 +2,12 @@
  * Warns of a test that ends with an assertion before its last command or fault has taken effect. For example,
  * `powerOff('node-1')` followed at once by an assertion that web is available always passes. A fork, which is a copy of
  * the cluster, runs on to see whether the value would have changed.
+ *
+ * - The script is the user's test function, and an action is one of its commands or faults.
+ * - A read is a value that the script has looked at: an object, a list, a counter of `cluster.traffic`, or a field of a
+ *   view, which is a summary such as `cluster.deployment('web')`.
+ * - A stability window is the time for which an `eventually` must stay true: the option `stableFor`, or else one to ten
+ *   minutes. The fork runs for that long.
  */
 
 import type { Address } from '#actor-model/contract'
@@ -39,6 +45,7 @@ export function warnOfEarlyAssertion(
 ): void {
   if (!run.isWarningOn('early-assertion')) return
   const { cluster, options } = run
+  // A wait without a name or options of its own has the run's defaults.
   const { stableForMs } = resolveWait('', {}, options)
   const candidates = reads.filter(({ lastAction }) => lastAction === action)
   if (action === undefined || candidates.length === 0 || !canLookAhead(cluster)) return
@@ -46,6 +53,7 @@ export function warnOfEarlyAssertion(
   const fork = cluster.history.forkUnobserved()
   // The fork runs last, because it shares the variables of the user's controllers with the run.
   run.onFinish(() => {
+    // `hasEnded` means that an exception has ended the run early. It is false for a run that has completed.
     if (run.hasEnded) return
     const values = candidates.flatMap((read) => findUnchangedValue(fork, action, read) ?? [])
     if (values.length === 0) return
@@ -91,6 +99,8 @@ function findUnchangedField(fork: Cluster, action: StateBeforeAction, read: Obje
   if (read.resource === 'events') return undefined
   const version = toVersion(read.value)
   let hasChanged = false
+  // During each call, the reader shows the objects of one etcd revision. The first is `action.revision` itself, the
+  // state just before the action. A value that has changed and changed back thus counts as changed.
   fork.reader.readEachRevisionAfter(action.revision - 1, () => {
     hasChanged ||= toVersion(readAgain(fork, read)) !== version
   })
@@ -122,6 +132,7 @@ function awaitChange(
   stableForMs: number | undefined,
 ): UnchangedValue | undefined {
   const window = new StabilityWindow(fork, stableForMs)
+  // This notices a silent node, for which the window stays open until the loss can show in the status of workloads.
   const freshness = new StatusFreshness(fork)
   const findChanged = () => values.find(({ value, read }) => read() !== value)
   const isDecided = (): boolean => {
@@ -129,6 +140,8 @@ function awaitChange(
     return findChanged() !== undefined || window.hasEnded(freshness)
   }
   try {
+    // A generated fault is one that a fault search has injected. What it changes is no late effect of the script's
+    // action.
     for (const fault of fork.faults.list()) if (fault.owner === 'generated') fault.stop()
     withoutConsoleOutput(() => awaitDecision(fork, isDecided))
     return findChanged()

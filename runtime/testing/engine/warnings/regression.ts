@@ -1,4 +1,15 @@
-/** Detects a regression: an `eventually` condition that passed, but that a later write made false again. */
+/**
+ * Detects a regression: an `eventually` condition that passed, but that a later write made false again. For example,
+ * `eventually('web is available', …)` passes, and web's pod crashes ten minutes later. The test still passes, with a
+ * warning that names the time and the write.
+ *
+ * An `eventually` checks itself until the end of its stability window, which is the time for which it must stay true.
+ * This monitor takes over from there. It also runs during the look-ahead, in which simulated time goes on after the
+ * test function has returned, to find late failures.
+ *
+ * `RunConditions` creates a monitor for each `eventually`, and discards it at the test's next command or fault, which
+ * may rightly undo the condition.
+ */
 
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatObjectId } from '#api/assumptions/assumption'
@@ -17,6 +28,7 @@ export class RegressionMonitor {
   private readonly cluster: Cluster
   private readonly observer: ConditionObserver
   private readonly isWarningOn: boolean
+  /** etcd's revision at the previous `update`. */
   private revision: number
   /** Describes the writes after which the condition turned false. Undefined while the condition holds. */
   private cause: string | undefined
@@ -32,7 +44,7 @@ export class RegressionMonitor {
   }
 
   /**
-   * Evaluates the condition again after any write but a heartbeat, and keeps the writes that made it false as `cause`.
+   * Evaluates the condition again if objects have been written, and keeps the writes that made it false as `cause`.
    *
    * @param isWindowComplete Whether the stability window has ended. Before that, `EventuallyCondition` evaluates the
    * condition.
@@ -40,10 +52,14 @@ export class RegressionMonitor {
   update(isWindowComplete: boolean, isLookingAhead: boolean): void {
     const { cluster, eventually, revision } = this
     this.revision = cluster.revision
+    // The observer distrusts Leases for a while after the clock has skipped idle time. It must learn of a skip at once,
+    // even if nothing is evaluated now, or it would later take an old skip for a recent one.
     this.observer.noteSkippedTime()
     if (!isWindowComplete || !this.isWatching || !eventually.condition.readsObjects) return
+    // This list leaves out Leases and Events, which are written all the time.
     const writes = cluster.reader.listChangesAfter(revision)
     if (writes.length === 0) return
+    // The result is undefined if it cannot be known, as when the condition lacks data. That counts as no regression.
     if (this.observer.observe() !== false) this.cause = undefined
     else this.cause ??= `since ${formatSimulatedTime(cluster.now)}, when ${writes.map(describeWrite).join(', ')}`
     if (isLookingAhead) this.lateCause ??= this.cause
