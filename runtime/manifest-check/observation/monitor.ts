@@ -108,7 +108,7 @@ const KILL_DELAY_MS = 2_000 + ENDPOINT_REMOVAL_LAG_MS
 export class Monitor {
   readonly histories: readonly WorkloadHistory[]
   readonly traffic = new Map<TestRequest, Traffic>()
-  /** When a pod last became ready or disappeared. */
+  /** When a pod last disappeared, or became ready without having restarted. */
   lastProgressMs: number
   private readonly cluster: Cluster
   private readonly directRequests: DirectPodRequest[] = []
@@ -325,7 +325,10 @@ export class Monitor {
     return { ...outage, workload, change: isRecent || isStillStarting ? change : undefined }
   }
 
-  /** Adds a pod event to the history of the pod's workload, and sends direct requests if the pod has come or gone. */
+  /**
+   * Adds a pod event to the history of the pod's workload. During a voluntary disruption, it also sends direct requests
+   * to a pod that has become ready, or has been deleted while it was serving.
+   */
   private observePod(pod: Pod, isDeleted: boolean): void {
     const { cluster } = this
     const { uid, name } = pod.metadata

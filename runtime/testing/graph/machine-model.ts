@@ -269,13 +269,13 @@ export function resolveSettings<M extends AnyStateMachine>(
 export const isEventList = (events: unknown): events is readonly EventObject[] =>
   Array.isArray(events) && events.every((event) => typeof event?.type === 'string')
 
-type ModelGraph = SampleSource & { readonly complete: boolean; readonly assumptions?: readonly string[] }
+type FinishedSearch = SampleSource & { readonly complete: boolean; readonly assumptions?: readonly string[] }
 
 /** Explores the machine with events that are recorded in simulated clusters, if there are runs to record them from. */
 function buildModelGraph<M extends AnyStateMachine>(
   settings: SearchSettings,
   { input, runs }: MachineModelOptions<M>,
-): ModelGraph {
+): FinishedSearch {
   const { machine } = settings
   // `machine.provide` keeps the config, so a variant of a built-in machine gets the same payloads.
   const builtIn = machineCatalog.find((entry) => entry.machine.config === machine.config)
@@ -310,7 +310,7 @@ function buildModelGraph<M extends AnyStateMachine>(
 }
 
 /** Explores every snapshot that the machine's own events and timers lead to, within the limits of `settings`. */
-function searchWithSampleEvents(settings: SearchSettings, input: unknown): ModelGraph {
+function searchWithSampleEvents(settings: SearchSettings, input: unknown): FinishedSearch {
   const root = startMachine(settings.machine, input, settings.fromState)
   const { tracksDeadlines, assumptions } = chooseTimerOrder(settings, root)
   const ordered = { ...settings, tracksDeadlines }
