@@ -1,4 +1,11 @@
-/** Compares the answers that Helm got with those that another cluster would give, apart from what differs in any run. */
+/**
+ * Decides whether an earlier output of Helm can be reused for another simulated cluster, which saves running Helm
+ * again. An answer is a digest of the response to one API request that Helm has made. The output is valid wherever
+ * those requests get the same answers.
+ *
+ * UIDs, resource versions, managed fields and times differ between any two runs, and are called incidental. They are
+ * compared only if the output depends on them, as when a template prints the UID of an object from `lookup`.
+ */
 import { hash } from 'node:crypto'
 import { gunzipSync } from 'node:zlib'
 import { LRUCache } from 'lru-cache'

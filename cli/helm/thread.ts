@@ -1,4 +1,8 @@
-/** The thread that holds Helm's process and the view's socket while the simulation's thread is blocked. */
+/**
+ * The thread that runs Helm's process while the simulation's thread is blocked in `runHelm`. It also listens on the
+ * port of the view, which is the read-only API server that Helm talks to, and passes each GET to the simulation's
+ * thread for an answer.
+ */
 import { randomUUID, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'

@@ -1,4 +1,9 @@
-/** The simulation's side of a program's thread. The simulation blocks while the thread handles an input. */
+/**
+ * The simulation's side of the worker thread that runs one process of the user's Node.js program. The two threads take
+ * turns, which keeps a run deterministic. `handle` passes one input, such as a signal or bytes for a socket, and blocks
+ * until the program is idle again. Meanwhile it answers the program's calls for files and compiled TypeScript. It
+ * returns the program's effects, such as output and bytes to send.
+ */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { LimitExceededError } from '#actor-model/options/usage-error'
 import type { ProgramEffect, ProgramInput, ProgramInstance, ProgramSource, ProgramSystem } from '#protocol/program'

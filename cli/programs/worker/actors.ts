@@ -1,4 +1,8 @@
-/** Reports the steps of the program's XState actors. */
+/**
+ * Reports the steps of the XState actors inside the user's Node.js program to the simulation, so that tests and the
+ * inspector can show them. The program needs no change: when it loads XState 5, `Actor.start` is patched to subscribe
+ * to XState's inspection events. Each snapshot of a machine is then sent as plain data, with its event and transitions.
+ */
 
 import type { AnyActor, AnyMachineSnapshot, AnyStateMachine, AnyTransitionDefinition, InspectionEvent } from 'xstate'
 import { getTakenTransitions } from '#runtime/actor-system/statechart/xstate-internals'

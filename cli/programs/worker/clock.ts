@@ -1,4 +1,10 @@
-/** Node's own clocks. Those of JavaScript are in date.ts. */
+/**
+ * Makes Node's own clocks show simulated time to the user's program: `process.hrtime`, `process.uptime`, `performance`,
+ * the HTTP header `Date` and others. The global `Date` is in date.ts.
+ *
+ * Code takes no simulated time. The clocks move only between inputs, which are the messages with which the simulation
+ * wakes the program. So `while (Date.now() < end) {}` would never end, and is refused.
+ */
 import { setTimeout } from 'node:timers'
 import { type InspectOptions, inspect } from 'node:util'
 import { replace, replaceIfPresent, replacePrimordials, requireBuiltin, whenLoaded, wrap } from './internals.ts'

@@ -1,4 +1,10 @@
-/** Refuses every way to the host that binding-rules.ts does not allow. This guards against accidents, not attacks. */
+/**
+ * Keeps the user's program from reaching the machine that runs the test. This guards against accidents, not attacks.
+ *
+ * Node's JavaScript does all its I/O through bindings, which are the objects that expose its C++. This file replaces
+ * each function of a binding that binding-rules.ts does not allow. For example, a call of `spawn` in the binding
+ * `spawn_sync` throws, and makes the test inconclusive.
+ */
 import { BINDING_RULES, type BindingRule, COMPUTING_BINDINGS } from './binding-rules.ts'
 import { getBinding, isReplaced, replace, replaceIfPresent, whenLoaded, wrap } from './internals.ts'
 import { throwUnsupported } from './kernel.ts'

@@ -1,4 +1,8 @@
-/** The parts of HTTP in which Node's C++ reads the real clock. */
+/**
+ * Puts simulated time into the parts of HTTP in which Node's C++ reads the real clock: a server's `headersTimeout` and
+ * `requestTimeout`, the order of its connections, and the durations of HTTP/2 pings and settings. For example, a client
+ * that connects to the user's program and sends nothing times out in simulated time.
+ */
 import { getBinding, type Method, replace, whenLoaded, wrap } from './internals.ts'
 import { getUptimeMs } from './kernel.ts'
 

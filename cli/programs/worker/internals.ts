@@ -1,4 +1,11 @@
-/** Access to Node's internals, which the thread has because it is started with `--expose-internals`. */
+/**
+ * The tools with which the other files of this folder patch Node.js for the user's program. They need Node's internals,
+ * which the program's thread has because it is started with `--expose-internals`.
+ *
+ *     whenLoaded('os', (os) => replace(os, { hostname: () => 'web-0' }))
+ *
+ * `replace` and `wrap` throw if the member is missing, so that a change in Node.js cannot turn a patch off unnoticed.
+ */
 
 export type Method = (...args: unknown[]) => unknown
 

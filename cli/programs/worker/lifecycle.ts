@@ -1,4 +1,8 @@
-/** The ways in which the process ends, and its signals. */
+/**
+ * Makes the user's program end and receive signals like a process in a container, although it is only a thread.
+ * `process.exit`, an uncaught error, an empty event loop and a fatal signal each become an exit code for the
+ * simulation. For example, SIGTERM without a handler gives 143, unless the program is PID 1, which ignores that signal.
+ */
 import { inspect, types } from 'node:util'
 import { getBinding, replace, requireBuiltin } from './internals.ts'
 import { emit, exit, onInput, packageFolder, queueIo, start, throwUnsupported } from './kernel.ts'

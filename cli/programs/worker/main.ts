@@ -1,4 +1,8 @@
-/** The entry of a program's thread. It replaces the edge of Node.js, and then runs the program. */
+/**
+ * The entry of the worker thread that runs one process of the user's Node.js program in a simulated pod. It first
+ * replaces everything through which Node.js reaches the outside, such as clocks, randomness, the network and files,
+ * with versions that the simulation controls. It then runs the program on the real Node.js.
+ */
 import { installActors } from './actors.ts'
 import { installClock } from './clock.ts'
 import { installContainment } from './containment.ts'

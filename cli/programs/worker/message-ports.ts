@@ -1,4 +1,8 @@
-/** Message ports within the thread. libuv delivers their messages in a fixed order, but the loop cannot see them wait. */
+/**
+ * Makes `MessageChannel` work within the user's program. libuv delivers the messages in a fixed order, but our event
+ * loop cannot see that one is waiting, and would take the program for idle. So each use of a port keeps that loop busy
+ * for a few turns.
+ */
 import { MessagePort } from 'node:worker_threads'
 import { replace, wrap } from './internals.ts'
 import { queueIo, referencedHandles } from './kernel.ts'

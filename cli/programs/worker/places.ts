@@ -1,4 +1,7 @@
-/** Finds the line of the program that an error or a call comes from. */
+/**
+ * Finds the line of the user's program that an error or an unsupported call comes from, such as `src/server.ts:12:5`,
+ * for reports. It also hides the simulator's own frames from the stack traces that the program sees.
+ */
 import { getBinding, requireBuiltin, wrap } from './internals.ts'
 
 type FormatStack = (realm: object, error: Error, frames: NodeJS.CallSite[]) => unknown

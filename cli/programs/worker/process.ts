@@ -1,4 +1,8 @@
-/** Makes the thread look like the main thread of a container's process. */
+/**
+ * Makes the worker thread that runs the user's program look like the main thread of a container's process. For example,
+ * `process.env`, `argv` and `pid` are the container's, standard output goes to the simulation, and `isMainThread` is
+ * true. A call that would start another process or thread, such as `child_process.spawn`, makes the test inconclusive.
+ */
 import { posix } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'

@@ -1,4 +1,10 @@
-/** The built-ins of JavaScript through which the host would show. Each context of `node:vm` has its own set. */
+/**
+ * Patches the built-ins of JavaScript whose results would depend on the machine that runs the test, so that the user's
+ * program behaves the same in every run. For example, `Math.random` is seeded, `Date` shows simulated time, and a
+ * `WeakRef` never loses its target.
+ *
+ * A realm is one set of these globals. The thread has one, and each context of `node:vm` has another.
+ */
 import { patchDate, patchTemporal } from './date.ts'
 import { replace, replaceIfPresent, whenLoaded, wrap } from './internals.ts'
 import { queueIo, throwUnsupported } from './kernel.ts'

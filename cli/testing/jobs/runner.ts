@@ -1,4 +1,11 @@
-/** Distributes the jobs of a check, shows their progress and handles Ctrl-C. */
+/**
+ * Distributes the jobs of a command, shows their progress and handles Ctrl-C. A job is one unit of work, such as a run
+ * of a scenario with one seed, or one experiment of a manifest check. It runs on a worker thread, on another machine
+ * with `--queue`, or on the main thread with `--workers 0`. The results are in the order of the inputs, whichever job
+ * finishes first.
+ *
+ * Start with `withJobRunner`.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'

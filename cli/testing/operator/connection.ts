@@ -1,4 +1,8 @@
-/** Serves the operator's HTTP requests, which the relay thread forwards, with the handlers of `orrery serve`. */
+/**
+ * Serves the HTTP requests of an operator under test from the simulated cluster, with the handlers of `orrery serve`.
+ * The operator is a real process. A second thread, the relay, holds its sockets and forwards each request here. Each
+ * response to an API request, and each watch event, passes `onDelivery`, which may change what the operator sees.
+ */
 import type { Http2ServerResponse } from 'node:http2'
 import type { EventObject } from 'xstate'
 import type { Address } from '#actor-model/contract'

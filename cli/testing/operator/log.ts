@@ -1,4 +1,8 @@
-/** The output of an operator during one run, by simulated time. */
+/**
+ * Keeps the output of an operator under test during one run, and chooses the lines that a failure's report shows. Each
+ * line gets the simulated time. Without a fault, the excerpt is the end of the log. With a fault, it has the lines
+ * around the fault and around the API write that caused the failure.
+ */
 import { formatSimulatedTime } from '#actor-model/options/duration'
 
 const TAIL_LINES = 15

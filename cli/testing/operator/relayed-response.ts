@@ -1,3 +1,8 @@
+/**
+ * Lets the HTTP handlers of `orrery serve` answer an operator under test, which is a real process. The operator's
+ * sockets belong to another thread, the relay, so each call such as `writeHead` becomes a message to that thread.
+ */
+
 import { EventEmitter } from 'node:events'
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { HttpRequest } from '#machines/control-plane/kube-apiserver/http'

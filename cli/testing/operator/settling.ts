@@ -1,4 +1,11 @@
-/** Decides how long to wait for an operator that may still have work, and when to restart it instead. */
+/**
+ * Decides when an operator under test has finished its work. The operator is a real process, whose timers, such as a
+ * `RequeueAfter`, run in real time, so silence does not prove that it is done.
+ *
+ * `settle` advances simulated time until the cluster is quiet, and then waits in real time for those timers. If the
+ * operator acts, it starts over. If `Pacing` allows it, a silent operator is also restarted, because a restart
+ * reconciles everything at once, as a long timer would have done later.
+ */
 import { awaitQuiet } from '#runtime/cluster/waits/quiet'
 import { listWorkloads } from '#runtime/cluster/waits/readiness'
 import type { TestRun } from '#runtime/testing/engine/run'

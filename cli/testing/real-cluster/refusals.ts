@@ -1,4 +1,11 @@
-/** Tells the denials of our guards from those that the test has arranged, such as by a quota of its own. */
+/**
+ * Recognizes when a real cluster has denied a request because of our guards, which are the RBAC rules, the admission
+ * policy and the Pod Security labels that confine a test to its namespace. Such a denial says nothing about the
+ * application, so it becomes a `RealClusterError`, which makes the test inconclusive.
+ *
+ * For example, the guards deny a Service of type LoadBalancer. A denial by a ResourceQuota that the test has created is
+ * instead an ordinary result. Only the text of the server's message tells the two apart.
+ */
 import { RealClusterError } from '#runtime/cluster/real-connection/connection'
 import { ACCOUNT_NAME, POLICY_MESSAGE_PREFIX } from './names.ts'
 

@@ -1,4 +1,11 @@
-/** Runs tests on a real cluster: decides which `createCluster()` is real, and closes its connection when the run ends. */
+/**
+ * Runs unchanged tests on a real cluster, for `orrery test --context` and `ORRERY_CONTEXT`. While a run is open, the
+ * test's call of `createCluster()` returns a cluster that is connected to a fresh namespace, in place of a simulated
+ * one. The end of the run closes the connection, which deletes that namespace.
+ *
+ * Start with `RealClusterSession.run`. The sandbox is the namespace together with the ServiceAccount that is confined
+ * to it.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { devNull } from 'node:os'
 import type { Cluster } from '#runtime/cluster/cluster'

@@ -1,4 +1,11 @@
-/** How the commands treat models, and the tests that a file declares for a test runner. */
+/**
+ * Decides which of the scenarios and models in a test file a command runs, and tells the user what it leaves out. The
+ * file may be written for a test runner such as vitest, whose hooks and ordinary tests the CLI does not run. For
+ * example, `orrery test` skips a `beforeEach`, so `withOmissions` makes the verdict inconclusive.
+ *
+ * This file also refuses the flags that cannot apply to a model, and merges the options of a `scenarioTest` with the
+ * flags.
+ */
 
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
 import { mergeWarningLevels, type WarningLevels } from '#runtime/cluster/config/warnings'

@@ -1,4 +1,8 @@
-/** Applies a model's `realTimeout` in real time, which the runner of its paths cannot read. */
+/**
+ * Applies the option `realTimeout` of a model-based test, which stops waiting for the user's async code if that hangs,
+ * as on a promise that never settles. The limit is applied here because the code in `runtime`, which runs the model,
+ * has no real clock.
+ */
 import { RunEndedError } from '#runtime/testing/engine/errors'
 import { isPromiseLike } from '#runtime/testing/engine/task'
 import { DEFAULT_STEP_TIMEOUT_MS, type ParsedModelTest } from '#runtime/testing/model/options/test-options'

@@ -1,4 +1,10 @@
-/** The two ways to run a machine: interpreted by XState, or compiled. Equivalence tests check that they agree. */
+/**
+ * `MachineLogic`, the interface through which the actor system runs a statechart. Its `step` takes a snapshot and an
+ * event, and returns the next snapshot and the effects, which are data such as "send this message" or "set this timer".
+ *
+ * This file has the two implementations for the built-in machines: interpreted by XState, or compiled for speed.
+ * Equivalence tests check that they agree. xstate/logic.ts has the one for a user's ordinary XState machines.
+ */
 
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject, StateValue } from 'xstate'
 import type { SortedMap } from '#actor-model/base/sorted-map'

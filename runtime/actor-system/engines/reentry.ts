@@ -1,4 +1,11 @@
-/** Refuses commands from inside a machine. Its closure names one system, although forks and replays run it too. */
+/**
+ * Refuses commands from inside a machine, such as an action that calls `cluster.kubectl(…)`. The action's closure names
+ * one cluster, but forks, which are copies of a run, and replays execute the action too, and would repeat the command
+ * on the original.
+ *
+ * A refusal is a usage error that the user's `catch` cannot hide: `refuse` remembers it, and `rethrowRefusal` throws it
+ * again after the step. Other files use that for further calls that a machine may not make.
+ */
 import { currentEventDeliveryMetadata } from '#actor-model/contract'
 import { ActorUsageError } from '#actor-model/options/usage-error'
 import { isInsideStep } from '#actor-model/with-delivery'

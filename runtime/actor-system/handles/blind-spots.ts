@@ -1,4 +1,10 @@
-/** Finds what a condition asks of actors, but cannot see in their snapshots. */
+/**
+ * Finds what a test's condition, such as the function of an `always`, asks of actors but cannot see in their snapshots.
+ * There are two such blind spots:
+ * - The actor has stopped. `!snapshot.matches('failed')` then says nothing about a running actor, unless the condition
+ *   also reads `status`.
+ * - The actor has entered and left a state between two evaluations, so `matches` was false both times.
+ */
 import type { AnyStateNode } from 'xstate'
 import type { Address } from '#actor-model/contract'
 import { maskHost, readEntryCount, startCountingEntries, toEntryKey } from '../observation/entry-counts.ts'

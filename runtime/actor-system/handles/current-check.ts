@@ -1,4 +1,8 @@
-/** Tells the handles of actors whether a condition, a subscriber or a property is running, because some reads prove nothing there. */
+/**
+ * Tells the handles of actors which kind of user code is running: a test's condition, a subscriber, or a property of
+ * `exploreStateSpace`. Some reads prove nothing there, and are refused. For example, a machine leaves a transient state
+ * within the step that enters it, so a condition that asks whether it `matches` that state would always get false.
+ */
 import { UsageError } from '#actor-model/options/usage-error'
 
 /** A condition or a subscriber follows one run. A property of `exploreStateSpace` sees states that many runs share. */

@@ -1,4 +1,11 @@
-/** Reports what a test's conditions and its script read. Nothing in the simulation depends on it. */
+/**
+ * Tells the test engine what a test reads from the simulation, so that a failure can show those values, and a condition
+ * is evaluated again when an actor that it has read changes. Nothing in the simulation depends on it.
+ *
+ * A condition is a function such as that of an `eventually`, and each of its evaluations runs inside
+ * `withReadListener`. The script is the rest of the test function, and has the listener from `addScriptListener`. A
+ * query or an actor's handle calls `findListener` to report to the right one.
+ */
 
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ActorSystem } from '../actor-system.ts'

@@ -1,4 +1,10 @@
-/** Lets a handle that was made on a system follow the fork of it that is under test. */
+/**
+ * Lets an actor's handle follow a fork, which is a copy of an actor system. For example, a setup spawns an actor and
+ * keeps its handle, and each run of the test then gets a fork of that cluster. While a run lasts, the handle must read
+ * the actor in that run's fork, and not in the original.
+ *
+ * A fork adopts only the handles that were made before it was forked. That is why handles are grouped in generations.
+ */
 
 /** The handles that were made on one system between two of its forks. It does not keep that system alive. */
 interface Generation<System> {

@@ -1,4 +1,8 @@
-/** The observers of an actor system, and the exceptions that wait for the end of a step. */
+/**
+ * The listeners through which tests, traces and reports observe an actor system. A step is one event handled by one
+ * actor. If a listener throws during a step, the exception is kept until `finishStep`, so that it cannot leave the
+ * system with half of a step's effects.
+ */
 
 import type { ExternalOperation, RecordedExternalOperation } from '../operations.ts'
 import type { EventQueueItem } from '../queue/queue-item.ts'

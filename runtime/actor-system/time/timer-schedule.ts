@@ -1,4 +1,10 @@
-/** Finds the class of a timer that an actor sets. */
+/**
+ * Finds the class of a timer that an actor sets, which tells the clock whether it may skip idle time across that timer.
+ * An ordinary timer has no declaration, and must fire. A periodic one, such as the renewal of a Lease, may miss ticks
+ * while nothing else happens. A housekeeping timer fires on time, but keeps no test running.
+ *
+ * A watchdog is a timer that heartbeats keep restarting, such as an election timeout.
+ */
 import type { SetTimerEffect } from '#actor-model/effects'
 import { getDeclaredDelays } from '#actor-model/timer-class'
 import { getHostSkewMs, getHostTime } from '../processes/lifecycle.ts'

@@ -1,4 +1,10 @@
-/** Finds actors on behalf of `Cluster`. */
+/**
+ * Finds the actors behind `cluster.actor('scheduler')` and `cluster.actors({ host: 'node-1' })`. An actor is a running
+ * statechart, such as that of a kubelet, and a handle is the object through which a test reads it.
+ *
+ * A component has one instance on each host that runs it. If only the leader's instance works, as with the scheduler,
+ * the handle follows the leader from host to host, unless the test has named a host.
+ */
 
 import * as v from 'valibot'
 import type { AnyStateMachine } from 'xstate'

@@ -1,4 +1,10 @@
-/** Finds the words in a container's settings that may name a Secret or ConfigMap. */
+/**
+ * Finds the words in a container's variables, command line and files that may name a Secret or ConfigMap. The simulator
+ * does not run images, so such a name is its evidence that a container creates the object: see object-writers.ts.
+ *
+ * For example, `--secret-name=tls` gives the name `tls`, as that of a Secret. `--host=tls` and the path `/etc/tls` do
+ * not give it, because a Service or a folder often has the same name as a Secret. Start with `listGivenNames`.
+ */
 import type { Setting } from './settings.ts'
 
 type NamedText = Pick<Setting, 'kind' | 'name' | 'value'>

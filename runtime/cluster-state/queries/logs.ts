@@ -1,4 +1,7 @@
-/** Queries the log store. */
+/**
+ * Implements `cluster.searchLogs`, such as `searchLogs({ pod: 'web-*', contains: 'error' })`. It reads the log store,
+ * the simulated log database that a cluster has with the option `logging`.
+ */
 
 import * as v from 'valibot'
 import { getAddressHost } from '#actor-model/contract'

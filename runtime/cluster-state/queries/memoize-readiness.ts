@@ -1,3 +1,9 @@
+/**
+ * Caches the readiness of a group of workloads, such as those of a namespace or a Helm release. A result is reused
+ * until an object changes, or until time alone changes whether a Job counts as starting. Nothing is cached on a real
+ * cluster, whose objects come from a mirror that tracks which resources are read.
+ */
+
 import type { ApiObject } from '#protocol/objects'
 import type { ViewSource } from './checked-view.ts'
 import { isStartingJob } from './workloads.ts'

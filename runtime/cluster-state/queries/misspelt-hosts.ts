@@ -1,4 +1,8 @@
-/** Tells a misspelt host name from a deliberate move to another host. */
+/**
+ * Tells a misspelt host name from a deliberate move to another host, by how the name differs from that of a known
+ * Service. For example, `postgers` is a typo of `postgres`, whereas `postgres-ro` and `postgres2` are taken for other
+ * Services. Start with `isMisspeltHost`.
+ */
 
 import { distance } from 'fastest-levenshtein'
 import type { ApiObject } from '#protocol/objects'

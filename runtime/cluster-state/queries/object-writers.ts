@@ -1,4 +1,11 @@
-/** Decides whether a program that is not simulated may have written a Secret or ConfigMap that its release lacks. */
+/**
+ * Decides whether a container whose code is not simulated may have written a Secret or ConfigMap that its Helm release
+ * lacks. For example, a chart's hook runs a certificate generator, and a Deployment mounts the resulting Secret. The
+ * simulator does not run that image, so the Secret would never appear.
+ *
+ * This file has the separate tests of the evidence: which workloads can start without the object, whether RBAC lets
+ * them create it, whether their settings name it, and whether unknown code has run in them.
+ */
 import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import type { SimulationGapId } from '#api/assumptions/features'
 import { inferWorkload } from '#api/assumptions/origin'

@@ -1,4 +1,7 @@
-/** Describes the runtime's timers in Kubernetes terms. */
+/**
+ * Says in Kubernetes terms what a pending timer of the simulation will do, for reports. For example, a delayed requeue
+ * in the CronJob controller becomes "CronJob/default/report runs".
+ */
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'

@@ -1,4 +1,8 @@
-/** Selects the failed requests that a check was about, from what it has read. */
+/**
+ * Selects the failed HTTP requests that the report of a failed check explains, from what that check has read. For
+ * example, a condition that ends by reading `traffic.failed` was about the failures behind that counter. If it reads a
+ * Deployment after the counter, it has accepted those failures, and none is reported.
+ */
 import type { RequestFailure } from '#machines/container/network/types'
 
 /** A failed request that a report explains. Times are in milliseconds, on the scale of `cluster.now`. */

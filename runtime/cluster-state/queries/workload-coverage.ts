@@ -1,4 +1,11 @@
-/** Finds the workloads that were removed or never ran, which a list of the stored workloads does not reveal. */
+/**
+ * Finds the workloads that were removed or never ran, which a list of the stored workloads does not reveal. For
+ * example, a Job that has failed and was then removed by its `ttlSecondsAfterFinished` must still count when a test
+ * waits for the cluster to be ready. A DaemonSet that matches no node looks ready, although none of its containers was
+ * checked.
+ *
+ * Removed workloads are known from notes, which are records that the simulation keeps outside etcd.
+ */
 
 import { REMOVAL_TOPICS, recordRemoval } from '#api/meta/removed-workloads'
 import { isSystemWorkload } from '#machines/addons/kubeadm/manifests'

@@ -1,4 +1,8 @@
-/** What can end a state. */
+/**
+ * Finds the transitions that can lead out of a state of a statechart, and so what an actor in that state is waiting
+ * for. As in XState, a state also has the transitions of its ancestors, unless it handles the same event itself without
+ * a guard.
+ */
 import { isWithinState, listInitialStatePaths, type Statechart, type StatechartTransition } from './model.ts'
 
 export interface StateExits {

@@ -1,4 +1,8 @@
-/** Finds the positions in a trace that the notes of `cluster.note` are about. */
+/**
+ * Finds the step of a recorded run at which to show the text of each `cluster.note` as a caption. A note may name a
+ * later change by a phrase, or a later message by its words. Otherwise it belongs to the command or fault that follows
+ * at once, or stays where it was made.
+ */
 import type { NoteTarget } from '#runtime/actor-system/actor-system'
 import type { ClusterTrace } from '../trace/trace.ts'
 import { listChanges } from './changes.ts'

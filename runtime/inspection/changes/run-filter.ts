@@ -1,4 +1,7 @@
-/** The filter step of a picture of a run, which is the same for every view. */
+/**
+ * The options `object`, `actors`, `since` and `until`, which select the part of a recorded run that a picture shows.
+ * They mean the same in every kind of picture, such as a sequence diagram or a timeline. Start with `applyRunFilter`.
+ */
 
 import { type Duration, toMilliseconds } from '#actor-model/options/duration'
 import { findComponentOfMachine } from '#machines/components'

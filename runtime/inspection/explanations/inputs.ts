@@ -1,6 +1,7 @@
 /**
- * Finds the edits of what a component read when it acted. The `cause` of a change is only what woke the component, and
- * for a timer, that is whatever first set the timer.
+ * Finds the edits of what a component read when it acted, so that an explanation can name them. For example, if a
+ * ResourceQuota rejects a pod, this finds the write that set the exceeded limit. The recorded `cause` of a change does
+ * not show that: it is only what woke the component, and for a timer, that is whatever first set the timer.
  */
 import type { ResourceQuota } from '#api/quota/usage'
 import { listEnvConfigMapAndSecretKeys, listProjections } from '#machines/node/kubelet/pod/references'

@@ -1,4 +1,10 @@
-/** Finds the fault that explains a missing message, such as a heartbeat. Each result is a step, or -1 if unknown. */
+/**
+ * Finds the fault that explains a missing message, such as a heartbeat. Something that did not happen has no recorded
+ * cause, so `AbsenceTracker` keeps the periods of partitions, pauses, crashes and the like while a run is traced. For
+ * example, when a node's Lease expires, `explainExpiry` returns the partition between its kubelet and the API server.
+ *
+ * Each result is the number of a step in the trace, or -1 if the cause is unknown.
+ */
 
 import { type Address, getAddressHost } from '#actor-model/contract'
 import type { Cause, Heartbeat, LeaseTerm } from '#protocol/causes'

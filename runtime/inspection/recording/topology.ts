@@ -1,3 +1,9 @@
+/**
+ * Reads what a cluster consists of at one moment, for the trace of a run: its hosts, node pools, etcd members and load
+ * balancers, and which hosts, links and processes are out of service. `mayChangeCloud` and `changesEtcdMembers` tell
+ * after which steps that must be read again.
+ */
+
 import { getAddressHost } from '#actor-model/contract'
 import { isPlumbing } from '#machines/components'
 import type { EtcdMemberContext } from '#machines/control-plane/etcd/context'

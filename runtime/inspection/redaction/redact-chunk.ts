@@ -1,3 +1,8 @@
+/**
+ * Hides secret values in a chunk, which is a part of the trace of a run. Each list of the chunk that can hold the
+ * user's data is named here with the fields to redact.
+ */
+
 import type { TimelineMarker, TraceChunk } from '../trace/trace.ts'
 import { filterMarkerText } from './filter-marker.ts'
 import type { SecretRedactor } from './redact.ts'

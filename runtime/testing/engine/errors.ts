@@ -1,4 +1,10 @@
-/** Turns the exception that ended a run into a diagnostic. Its `property` identifies the same failure in other runs. */
+/**
+ * Decides what the exception that ended a run of a test means, and turns it into a diagnostic, which is an entry of the
+ * test's report. For example, a failed assertion fails the run, a lost connection to a real cluster makes it
+ * inconclusive, and a `UsageError` is a mistake in the test, which gives no verdict.
+ *
+ * A diagnostic's `property`, such as `assertion at web.test.ts:12`, identifies the same failure in other runs.
+ */
 
 import { formatException, isAssertionError } from '#actor-model/base/assertion'
 import { UsageError } from '#actor-model/options/usage-error'

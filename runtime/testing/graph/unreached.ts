@@ -1,4 +1,8 @@
-/** Explains why a model lacks a state, from what its search has observed. */
+/**
+ * Explains why a model lacks a state of its machine. A model is the graph of the snapshots that a search has reached by
+ * trying events. `SearchLog` records what that search has tried, and `explainUnreachedStates` derives a reason such as:
+ * In "closed", on "lock", the guard "has key" was never true.
+ */
 
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
 import {

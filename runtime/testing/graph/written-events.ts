@@ -1,4 +1,8 @@
-/** Completes and follows partial, hand-written events, and formats events for messages. */
+/**
+ * Follows the events that a user writes by hand for `getPathsFromEvents`, and formats events for messages. Such an
+ * event may be partial. For example, `{ type: 'api.response', code: 404 }` takes its other fields from a sample, which
+ * is an event that the model's search would try in that snapshot.
+ */
 
 import type { AnyStateMachine, EventObject } from 'xstate'
 import { getErrorMessage } from '#actor-model/base/error-message'

@@ -1,4 +1,8 @@
-/** Finds the test's own requests that a history lacks, and that may explain why it is not linearizable. */
+/**
+ * Adds a hint to a failure of `linearizable`, which checks the history of one `cluster.traffic` against a sequential
+ * model. If the test has also sent, say, a PUT with `cluster.request`, the model knows nothing of that write, and a
+ * correct service can seem to return a wrong value. This file lists such requests.
+ */
 
 import type { AnyStateMachine } from 'xstate'
 import type { Address } from '#actor-model/contract'

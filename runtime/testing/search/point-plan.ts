@@ -1,4 +1,11 @@
-/** Chooses which fault points the default search tries, and reports how many it has tried. A point is one fault at one site. */
+/**
+ * Chooses which fault points the default fault search tries, and reports how many it has tried. A site is a place from
+ * which the user's code makes calls, and a point is one fault at one site. For example, a controller's creation of a
+ * ConfigMap is a site, and losing the response to that call is a point.
+ *
+ * Each point needs a run of its own, and the option `budget` limits those runs, so their order matters. The script is
+ * the user's test function, and the look-ahead is the simulated time for which a run goes on after it.
+ */
 
 import { uniqueBy } from '#actor-model/base/collections'
 import { listSpawnedActors } from '#runtime/actor-system/handles/spawned'

@@ -1,4 +1,8 @@
-/** Finds programs that depend on something outside the simulation, whose runs would not be repeatable. */
+/**
+ * Finds the user's Node.js programs that depend on something outside the simulation, whose runs would not be
+ * repeatable. Such a dependence is called a leak. To find one, an instance of the program is rebuilt: a new instance
+ * gets the logged inputs of the old one, and must produce the same effects.
+ */
 
 import { UNREPEATABLE_PROGRAM_ADVICE } from '#api/assumptions/features'
 import { InputLog } from '#machines/container/node-process/input-log'

@@ -1,4 +1,8 @@
-/** Open files. */
+/**
+ * The file descriptors of the user's program: `open`, `read`, `write` and `close` on the files of its simulated
+ * container. A descriptor holds a path and a position, and tree.ts has the content. As on Linux, a file that the
+ * program renames or removes stays usable through the descriptors that are open on it.
+ */
 import { constants } from 'node:fs'
 import { requireBuiltin } from '../internals.ts'
 import { DEVICES } from './devices.ts'

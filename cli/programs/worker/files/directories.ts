@@ -1,4 +1,7 @@
-/** Lists directories in the three forms that Node's bindings have. */
+/**
+ * Lists the directories of a simulated container for the user's program, in the three forms that `node:fs` expects from
+ * Node's C++: for `readdir`, for a recursive `readdir`, and for `opendir`.
+ */
 import { posix } from 'node:path'
 import { createSystemCall, encodeName, type PathArgument, toText } from './requests.ts'
 import { type Existing, listChildren, locate } from './tree.ts'

@@ -1,4 +1,8 @@
-/** The only access to the host's disk, which is to read. Its errors name its paths, so none may reach the program. */
+/**
+ * The only access that the thread of the user's program has to the disk of the host, which is the machine that runs the
+ * test. It only reads, and serves the files that stand for the container's image. An error would name a path of the
+ * host, which the program must not see, so a failure gives undefined or an empty list.
+ */
 import { constants } from 'node:fs'
 import { tryCall } from '#actor-model/base/try-call'
 import { getBinding } from '../internals.ts'

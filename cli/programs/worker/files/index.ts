@@ -1,4 +1,10 @@
-/** Replaces the bindings under `node:fs`, so that Node's own code for it runs on the container's files. */
+/**
+ * Makes `node:fs` work on the files of the simulated container in which the user's program runs. Only the bindings are
+ * replaced, which are the functions that Node has in C++, so Node's own JavaScript for `fs` still runs. For example,
+ * `fs.promises.stat` ends in the entry `stat` of `CALLS`, which looks the path up in tree.ts.
+ *
+ * Start with `installFiles`.
+ */
 import fs from 'node:fs'
 import { parseEnv } from 'node:util'
 import { mapValues } from '#actor-model/base/collections'

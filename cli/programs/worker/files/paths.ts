@@ -1,4 +1,8 @@
-/** The system calls that create, change and remove entries by path. */
+/**
+ * The system calls with which the user's program creates, changes and removes the files of its simulated container by
+ * path, such as `mkdir`, `unlink` and `rename`. They fail with Linux's codes: for example, a rename from one volume to
+ * another gives `EXDEV`.
+ */
 import { constants } from 'node:fs'
 import { posix } from 'node:path'
 import type { ProgramFileChange } from '#protocol/program'

@@ -1,4 +1,9 @@
-/** Gives a synchronous function the calling conventions and the errors of Node's `fs` binding. */
+/**
+ * Gives a synchronous function the calling conventions and the errors of Node's `fs` binding, which is the C++ below
+ * `node:fs`. So each system call of a simulated container is written once, and `createSystemCall` makes it serve
+ * `fs.statSync`, `fs.stat` and `fs.promises.stat` alike. Inside it, `fail('ENOENT')` becomes Node's usual error, such
+ * as "ENOENT: no such file or directory, stat '/data'".
+ */
 import { getSystemErrorMap } from 'node:util'
 import { getBinding, getErrno } from '../internals.ts'
 import { queueIo } from '../kernel.ts'

@@ -1,4 +1,12 @@
-/** The container's files and volumes, laid over the image as with overlayfs. */
+/**
+ * The file system that the user's program sees in its simulated container. It has two layers, as with overlayfs:
+ * - The image is read from the machine that runs the test, and never changes. See image.ts.
+ * - Stored entries are the volumes and what has been written in the container. The simulation holds them, so reading or
+ *   changing one takes a round trip to its thread.
+ *
+ * For example, appending to `/app/data.json` first copies that file from the image to the stored layer. Start with
+ * `locate`, which resolves a path. An input is a message with which the simulation wakes the program.
+ */
 import { posix } from 'node:path'
 import type { ProgramFileChange, ProgramFileStatus } from '#protocol/program'
 import { assume, emit, files, getInputCount, getWallClockMs, throwUnsupported } from '../kernel.ts'

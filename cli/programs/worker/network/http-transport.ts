@@ -1,4 +1,10 @@
-/** Turns the bytes of a socket into HTTP messages and back, for every peer that is not a program. */
+/**
+ * Connects a socket of the user's Node.js program to a peer that is not such a program, such as a probe or
+ * `cluster.request`. The program reads and writes bytes, whereas those peers exchange whole HTTP messages as objects.
+ *
+ * `HttpServerTransport` turns an `http.request` message into bytes such as `GET /healthz HTTP/1.1`, and parses the
+ * program's answer into an `http.response`. `HttpClientTransport` does the reverse for the program's own requests.
+ */
 import { isUtf8 } from 'node:buffer'
 import { clearImmediate, setImmediate } from 'node:timers'
 import type { HttpMessage } from '#protocol/packet'

@@ -1,4 +1,10 @@
-/** Carries the bytes of a socket to another program, as they are. */
+/**
+ * Carries the bytes of a socket from one Node.js program of the user to another, as they are. http-transport.ts extends
+ * this class for the peers that the simulator models, which understand only whole HTTP messages.
+ *
+ * Nothing is encrypted. In place of a TLS handshake, a "hello" is sent, which is one line with the protocols and the
+ * server name.
+ */
 import { type Bytes, HELLO_PREFIX, type SocketId, type SocketMessage } from '#protocol/program'
 import { emit } from '../kernel.ts'
 

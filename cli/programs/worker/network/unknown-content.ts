@@ -1,6 +1,8 @@
 /**
- * A profile or an external host gives a status, but no content. A program may use the status, whereas reading the
- * content makes the test inconclusive.
+ * Keeps the user's program from relying on a response body that the simulator does not know. A server whose code does
+ * not run, such as an external host or a container that an `images` profile describes, may give a status without
+ * content. For example, `(await fetch(url)).ok` then works, whereas `response.json()` throws and makes the test
+ * inconclusive.
  */
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'

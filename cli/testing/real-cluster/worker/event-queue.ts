@@ -1,4 +1,8 @@
-/** Orders the events of all watches and commands. */
+/**
+ * Merges the events of all watches and commands on a real cluster into the one sequence that the test sees. Each
+ * resource has its own watch, so a pod's write can arrive after the ReplicaSet's write that it has caused. The queue
+ * holds each write for a moment, and sorts the waiting writes by `resourceVersion`.
+ */
 import type { WorkerEvent } from '../protocol.ts'
 import { getVersion } from './resource-watch.ts'
 

@@ -1,4 +1,7 @@
-/** Names what stays on the cluster. Nothing here deletes anything. */
+/**
+ * Tells the user what tests have left on a real cluster: the namespaces of other runs, and the finalizers that keep
+ * this run's namespace from going away. It suggests commands for the cleanup, but deletes nothing itself.
+ */
 
 import { isTerminating, type Namespace } from '#protocol/objects'
 import type { DiscoveredResource } from '#runtime/cluster/real-connection/connection'

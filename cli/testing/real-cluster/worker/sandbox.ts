@@ -1,4 +1,8 @@
-/** Gives a test its credentials, and checks that the server really confines them. */
+/**
+ * Gives a test on a real cluster the token of its own ServiceAccount, and checks that the server really confines that
+ * account. guards.ts has the RBAC rules and admission settings for that, which are called guards. For example, a dry
+ * run of a pod with `hostPID` must be denied, or else the test does not start.
+ */
 import { ACCOUNT_NAME, POLICY_MESSAGE_PREFIX } from '../names.ts'
 import { NAMESPACES_PATH } from '../paths.ts'
 import { type ApiClient, readMessage } from './api-client.ts'

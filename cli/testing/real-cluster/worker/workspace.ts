@@ -1,4 +1,8 @@
-/** The private folder of a connection, and the process that cleans up if the test's process cannot. */
+/**
+ * The temporary folder of a connection to a real cluster, which holds the test's kubeconfig and the files of its
+ * commands. A detached shell, the janitor, removes that folder and deletes the test's namespace even if the test's
+ * process is killed.
+ */
 import { spawn } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,10 @@
-/** The compiled form of a machine: configurations select transitions, whose plans lead to configurations. */
+/**
+ * The types of a compiled machine, which caches what XState would work out again for each event.
+ *
+ * A `StateConfiguration` is one set of active states. For each event type it has a `TransitionSelector`, which lists
+ * the transitions whose guards to try. The chosen transitions have a `MicrostepPlan`: the exit, transition and entry
+ * actions in their order, and the next configuration.
+ */
 
 import type { EventObject, StateValue } from 'xstate'
 import type { StateTransition } from '#actor-model/base/state-nodes'

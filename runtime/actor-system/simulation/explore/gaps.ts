@@ -1,4 +1,8 @@
-/** Tracks what a search leaves out, which keeps it from passing. */
+/**
+ * Tracks what `exploreStateSpace` leaves out when it tries every order of events. Any such gap keeps the search from
+ * passing. For example, if a guard reads `Math.random()`, the search has tried only one of its values. A stub is what
+ * the test supplies in place of a promise, callback or observable actor.
+ */
 
 import { type Address, getAddressHost } from '#actor-model/address'
 import { ACTOR_GAPS, type Assumption, type GapOccurrence } from '#actor-model/assumptions'

@@ -1,4 +1,10 @@
-/** Lists everything that a sequence of changes can show, with one event for each request. */
+/**
+ * Lists everything that the sequence diagram of a run can show, in order: its changes, such as API writes, commands and
+ * faults, and its activities, such as a signal that a kubelet sends. The writes of one request become one event. For
+ * example, an eviction is one deletion, although it also updates a PodDisruptionBudget.
+ *
+ * Start with `listSequenceEvents`. selection.ts then chooses the events that are drawn.
+ */
 import { groupToMap } from '#actor-model/base/collections'
 import { findOrigin, formatObjectKey, listChanges } from '../../changes/changes.ts'
 import type { Change } from '../../changes/types.ts'

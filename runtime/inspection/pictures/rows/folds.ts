@@ -1,4 +1,11 @@
-/** Numbers the rows, and tells each repetition and each long error once. */
+/**
+ * Numbers the rows of a sequence diagram, and shortens what repeats. Rows that repeat earlier ones, as for each further
+ * pod of a rollout, become a fold: one row such as "Steps 4–9 again, 2 times". A long error that an earlier row has in
+ * full becomes "as in step 7".
+ *
+ * Start with `foldRows`. In these labels, a step is the number of a row. The field `step` is instead a position in the
+ * trace, which is the record of the run.
+ */
 import { deepEqual } from '#base/collections/equality'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import { type ClusterTrace, findLastAtMost } from '../../trace/trace.ts'

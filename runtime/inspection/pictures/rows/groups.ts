@@ -1,4 +1,8 @@
-/** Like events of replicas share a row. */
+/**
+ * Merges similar events into one row of a sequence diagram. For example, three replicas of one version that become
+ * ready within a second of each other share a row. Events are similar if they have the same signature, which includes
+ * the lane, the owner and what has happened. No row joins events from before and after a command or a fault.
+ */
 import { findPodVersion } from '../../application/pod-versions.ts'
 import { listControllers } from '../../application/workloads.ts'
 import { listChanges } from '../../changes/changes.ts'

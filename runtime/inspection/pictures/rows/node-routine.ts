@@ -1,4 +1,8 @@
-/** A node that joins or leaves a cluster gets addresses, routes and taints. These are routine while all goes well. */
+/**
+ * Finds the routine writes about nodes, which a sequence diagram leaves out. A node that joins or leaves a cluster gets
+ * addresses, routes and taints, which matter only if something goes wrong. For example, the taints of a new node are
+ * left out if it accepts pods within 30 seconds, and otherwise they explain the wait.
+ */
 
 import type { Node } from '#protocol/objects'
 import { isReady } from '#runtime/cluster-state/queries/views'

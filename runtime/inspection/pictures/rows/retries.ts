@@ -1,4 +1,7 @@
-/** Some failures recur many times, between the rows of everything else. Each gets one row with a count. */
+/**
+ * Keeps a recurring failure from filling a sequence diagram. For example, a ReplicaSet's creations that a quota rejects
+ * again and again are drawn once, with a remark such as "12 attempts in the next 40s, all rejected".
+ */
 import { CLOUD_READS } from '../../recording/cloud-calls.ts'
 import { isAboutLease, isIntervention } from './subjects.ts'
 import type { SequenceEvent } from './types.ts'

@@ -1,4 +1,8 @@
-/** Selects decisions, failures and outcomes. Bookkeeping is drawn only if another component decides on it. */
+/**
+ * Chooses the events of a run that its sequence diagram draws: decisions, failures and outcomes. Bookkeeping, such as
+ * the update of a ReplicaSet's status, is usually drawn only if it has caused a drawn decision of another component.
+ * That is why `selectEvents` goes through the events backwards.
+ */
 import type { Autoscaler } from '#api/printers/autoscaler-row'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { findWorkloadKey } from '../../application/workloads.ts'

@@ -1,4 +1,7 @@
-/** Reads the object that an event is about. */
+/**
+ * Reads the subject of an event in a sequence diagram, which is the API object that the event is about. An event's
+ * `key` names it as `resource/namespace/name`, such as `deployments.apps/default/web`.
+ */
 
 import type { ApiObject, Deployment } from '#protocol/objects'
 import type { Condition } from '#runtime/cluster-state/queries/views'

@@ -1,4 +1,8 @@
-/** Decides what the result or the exception of a user's condition means. See docs/concepts/waiting.md#what-a-condition-may-do. */
+/**
+ * Decides what the result or the exception of a user's condition means. A condition is the function of an `always`,
+ * `eventually` or `sometimes`. For example, a TypeError on an object that does not exist yet counts as false in an
+ * `eventually`, but ends the run in an `always`. See docs/concepts/waiting.md#what-a-condition-may-do.
+ */
 
 import { isAssertionError } from '#actor-model/base/assertion'
 import { type Attempt, evaluateClusterPredicate, isBlockFailure, NoDataError } from '#runtime/cluster-state/condition'

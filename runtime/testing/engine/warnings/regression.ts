@@ -1,7 +1,7 @@
 /**
  * Detects a regression: an `eventually` condition that passed, but that a later write made false again. For example,
- * `eventually('web is available', …)` passes, and web's pod crashes ten minutes later. The test still passes, with a
- * warning that names the time and the write.
+ * `eventually('web is available', …)` passes, the test lets another hour go by, and web's only pod crashes for good
+ * meanwhile. That gives a warning, which names the time and the write.
  *
  * An `eventually` checks itself until the end of its stability window, which is the time for which it must stay true.
  * This monitor takes over from there. It also runs during the look-ahead, in which simulated time goes on after the

@@ -1,3 +1,8 @@
+/**
+ * Sample runs for the machines that send and route requests: scenarios from which `createMachineModel` records
+ * realistic events. index.ts says which machine uses which run.
+ */
+
 import type { Cluster } from '#runtime/cluster/cluster'
 
 const SAMPLE_MANIFESTS = `

@@ -1,4 +1,8 @@
-/** Computes what a model answers to any event in any snapshot, also where no path sends that event. */
+/**
+ * Computes what the machine of a model-based test answers to any event in any snapshot, also where no planned path
+ * sends that event. An answer is the `meta.answer` of a transition, which the user's action for the event must return.
+ * The table has a row for each distinct snapshot, and is filled on demand.
+ */
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
 import { fingerprintValue } from '../../graph/identity.ts'
 import { startMachine } from '../../graph/machine-model.ts'

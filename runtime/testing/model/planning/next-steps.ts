@@ -1,4 +1,8 @@
-/** The steps from which a user builds a path, by clicks in the inspector or with `--path`. */
+/**
+ * Lists the events that can come next in a model-based test, so that a user can build a path by hand: by clicks in the
+ * inspector, or with `--path`. An event that has several payloads, called samples, is offered once for each, as in
+ * `scale#1` and `scale#2`.
+ */
 import type { AnyStateMachine } from 'xstate'
 import { groupBy } from '#actor-model/base/collections'
 import { UsageError } from '#actor-model/options/usage-error'

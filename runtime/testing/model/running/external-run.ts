@@ -1,4 +1,10 @@
-/** The run of a model's path on a system that has no `Cluster`. */
+/**
+ * Checks one path, or sequence of events, of a model-based test on a system that has no `Cluster`, such as a plain
+ * object, a real server or a `Simulation`. run-path.ts has the loop over the path, and calls the methods of `PathRun`.
+ *
+ * If the result of the test's `setup` has a `clock`, each state's conditions are polled in real time, until they have
+ * stayed true for `stableFor`. Otherwise they must be true as soon as the event's action has returned.
+ */
 
 import { findMember } from '#actor-model/options/members'
 import { UsageError } from '#actor-model/options/usage-error'

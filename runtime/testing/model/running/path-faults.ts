@@ -1,4 +1,13 @@
-/** Runs a fault search on one path of a model. */
+/**
+ * Runs a fault search on one path of a model-based test: repeats that sequence of events with injected faults, and
+ * shrinks the runs that fail. Start with `PathSearch`.
+ *
+ * The default search tries points and then random faults. A point is one fault at one site, which is a place from which
+ * the user's code makes calls. The option `budget` limits the points of all paths together. With `systematic`, the
+ * search instead tries faults at every write.
+ *
+ * The other functions move faults onto a shrunk path, and combine the results of all paths.
+ */
 
 import { UsageError } from '#actor-model/options/usage-error'
 import type { Cluster } from '#runtime/cluster/cluster'

@@ -1,4 +1,8 @@
-/** What the loop over a path needs of the system under test, which is either a simulated cluster or something else. */
+/**
+ * `PathRun`, the interface through which run-path.ts checks a path of a model-based test, which is a sequence of the
+ * model's events. For each event, that loop calls `beginStep`, the user's action, `awaitState` and `assert`.
+ * simulated-run.ts implements the interface for a `Cluster`, and external-run.ts for any other system under test.
+ */
 
 import type { AnyMachineSnapshot } from 'xstate'
 import { findMember } from '#actor-model/options/members'

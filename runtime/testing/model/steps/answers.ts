@@ -1,4 +1,12 @@
-/** Compares what an action returns with the `meta.answer` of the transition that its step takes. */
+/**
+ * Checks the answers in a model-based test. An answer is the value that the user's action for an event must return, and
+ * is written on the transition:
+ *
+ *     on: { withdraw: { target: 'empty', meta: { answer: 'ok' } } }
+ *
+ * The test fails if `events.withdraw` returns anything else there. This file also finds the answers that would never be
+ * checked, because they are misspelled or in the wrong place.
+ */
 
 import { distance } from 'fastest-levenshtein'
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'

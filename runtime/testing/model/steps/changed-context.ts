@@ -1,4 +1,8 @@
-/** Describes what each step of a path does to the model's context, which says what the conditions expect. */
+/**
+ * Describes how each step of a model-based test changes the context of the model's machine, as in `replicas = 3`.
+ * Reports show that beside the step, because the context says what the test's conditions expect of the system. Values
+ * that may be credentials are redacted.
+ */
 import { isRecord } from '#base/collections/records'
 import { isCredentialName } from '#base/credentials'
 import { REDACTED, type SecretRedactor } from '#runtime/inspection/redaction/redact'

@@ -1,6 +1,10 @@
 /**
- * Watches the conditions of a model's states where they are not required, so that a lapse can cause a warning. A watch
- * only reads: the run and its verdict are the same without it.
+ * Warns of a lapse in a model-based test: a time in which the condition of a state is false, although the model says
+ * that the system is in that state. No check requires the condition then, so the test does not fail.
+ *
+ * `StepWatch` finds a lapse during a step. For example, the event `upgrade` does not leave the state `serving`, but web
+ * is unavailable for 20 seconds. `watchLastState` finds one after the last step, and into the look-ahead, in which
+ * simulated time goes on after the test. A watch only reads: the run and its verdict are the same without it.
  */
 import { formatRoundedDuration, formatSimulatedTime } from '#actor-model/options/duration'
 import { ConditionObserver } from '../../engine/evaluation/observer.ts'

@@ -1,4 +1,8 @@
-/** Derives from the statechart what a step claims besides its target state. See docs/reference/models.md#rules. */
+/**
+ * Derives from the statechart of a model-based test what one step claims about the system, besides its target state.
+ * For example, a transition from `serving.v1` to `serving.v2` claims that something changes, which some check should
+ * notice, and that the condition of `serving` holds throughout. See docs/reference/models.md#rules.
+ */
 
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition, EventObject } from 'xstate'
 import { formatStatePath } from '#runtime/actor-system/statechart/coverage'

@@ -1,4 +1,8 @@
-/** Notes how the steps of a path end, and when they happen, so that a replay can put them into its trace. */
+/**
+ * Records how and when each step of a model-based test ends. A step is one event of the model: the user's action for
+ * it, and then the wait for the conditions of its target state. Reports and the coverage read the status of each step,
+ * and a replay uses the positions in the cluster's recording to put the steps into its trace.
+ */
 
 import { createRecording, type RecordingPosition } from '#runtime/actor-system/replay/record'
 import { Simulation } from '#runtime/actor-system/simulation/simulation'

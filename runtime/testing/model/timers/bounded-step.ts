@@ -1,4 +1,12 @@
-/** Judges the timers of a step that no fault has disturbed. */
+/**
+ * Checks that the system keeps the times that the `after` transitions of a model-based test claim. A timer's lower and
+ * upper bound are the earliest and the latest time at which it may fire, given its delay and a tolerance. For example,
+ * with `after: { 30000: 'expired' }`, the test fails if the state ends after 5 seconds, or if `expired` becomes true
+ * only after a minute.
+ *
+ * A path overruns a timer if that timer fires before the path has taken the step that it had planned. This class serves
+ * the steps that no fault search has disturbed, and disturbed-step.ts serves the others.
+ */
 
 import type { RunEndedError } from '../../engine/errors.ts'
 import type { EventuallyRequest } from '../../engine/run-conditions.ts'

@@ -1,4 +1,8 @@
-/** Follows the timers of a step whose times a generated fault has shifted. */
+/**
+ * Follows the `after` timers of a model-based test during or after a generated fault, which is one that a fault search
+ * has injected. For example, a paused controller may rightly act long after the model's 30 seconds. So, unlike
+ * `BoundedStep`, this class lets no time fail the test, other than the limit of the wait.
+ */
 
 import type { EventObject } from 'xstate'
 import type { EventuallyRequest } from '../../engine/run-conditions.ts'

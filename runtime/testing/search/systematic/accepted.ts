@@ -1,4 +1,10 @@
-/** The allowlist of known findings, which do not fail a systematic search. */
+/**
+ * The option `accepted` of a systematic search, which tries faults at each API write of a test. It lists known problems
+ * that do not fail the search, such as a Secret that is left over after a crash.
+ *
+ * An entry is matched against a `Harm`, which is one problem of a run: the violated property, the object and the
+ * difference. A doubt is a sign that the system does not work even without faults, and can be accepted too.
+ */
 
 import * as v from 'valibot'
 import { listOf, oneOf, stringOf } from '#actor-model/options/schema'

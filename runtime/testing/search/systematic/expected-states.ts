@@ -1,4 +1,11 @@
-/** Computes the expected final states: a run with faults must end in the same state as some run without faults. */
+/**
+ * Computes the final states that a systematic fault search expects: a run with faults must end with the same objects as
+ * some run without faults. A value that differs even between the runs without faults, such as a generated password, is
+ * masked, that is, replaced with a fixed label before the comparison.
+ *
+ * A script is one test function. An external operator may be tested with several, and what varies in one is masked in
+ * the others too.
+ */
 import { memoize } from '#base/collections/memoize'
 import type { ApiObject } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'

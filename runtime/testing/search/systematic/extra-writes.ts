@@ -1,4 +1,8 @@
-/** Finds problems that the final state does not show: extra objects, and Secret values that are generated twice. */
+/**
+ * Finds the problems of a run with faults that its final state does not show, by comparing its writes with those of the
+ * runs without faults. There are two: extra objects, and Secret values that are generated twice. For example, a
+ * controller that has crashed generates a new password, and overwrites the one that a database already uses.
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import type { DiagnosticInput, Harm } from '../../engine/verdict.ts'

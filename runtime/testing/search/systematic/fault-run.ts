@@ -1,4 +1,9 @@
-/** Performs one run with faults, and compares its writes and final state with those of the runs without faults. */
+/**
+ * Performs one run with faults for a systematic search. After the test function has returned, the cluster gets time to
+ * recover. Its writes and its final objects are then compared with the `Reference`, which is what learn.ts has learned
+ * from runs without faults. A run that passes also lists the faults that could be added to it, if the option `depth`
+ * allows another.
+ */
 import { type Fault, getTimerTrigger, getTrigger } from '#runtime/faults/kinds'
 import type { TestRun } from '../../engine/run.ts'
 import type { Task } from '../../engine/task.ts'

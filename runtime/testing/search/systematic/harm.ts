@@ -1,4 +1,11 @@
-/** Describes the problems that a fault has caused, without run-specific names, and filters out accepted findings. */
+/**
+ * Reduces the failures of a run in a systematic fault search to their likely causes, and filters out those that the
+ * option `accepted` allows. A `Harm` is one problem, such as a missing object or a field that differs from the
+ * reference run, which had no faults. It has no generated names, so that it is equal in other runs.
+ *
+ * For example, if a Deployment that the controller writes is missing, only that Deployment is reported, and not its
+ * missing pods. Start with `assessHarm`.
+ */
 import { listWorkloads } from '#runtime/cluster/waits/readiness'
 import type { Diagnostic, Harm, RunResult } from '../../engine/verdict.ts'
 import { getId, readStoredObjects } from '../normalized-state.ts'

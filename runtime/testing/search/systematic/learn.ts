@@ -1,4 +1,11 @@
-/** Performs the reference runs, which have no faults, and learns the behaviour that runs with faults must match. */
+/**
+ * The first stage of a systematic fault search. It performs the reference runs, which have no faults, and returns a
+ * `Reference`: the writes at which to inject faults, and the final states that the runs with faults must match. Several
+ * runs are compared to learn what varies by itself, such as a generated password. Start with `learnReference`.
+ *
+ * The script is the user's test function. An external operator is a real process, so its runs are not exactly
+ * repeatable. Calibrating it finds out whether it finishes its work only when it is restarted.
+ */
 
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ApiRequest } from '#protocol/api'

@@ -1,4 +1,9 @@
-/** Runs the system under test, with or without faults, and records its writes. */
+/**
+ * What the runs of a systematic fault search share, with or without faults. `observeRun` runs the user's test function,
+ * called the script, while a `WriteObserver` records the requests of the controllers under test. The final state is
+ * captured before the look-ahead, in which simulated time goes on through the pending timers. A reference run is one
+ * without faults, and a generated fault is one that the search has injected.
+ */
 import type { Cluster } from '#runtime/cluster/cluster'
 import { awaitQuiet, trackLastChange } from '#runtime/cluster/waits/quiet'
 import { describeFault, type Fault } from '#runtime/faults/kinds'

@@ -1,4 +1,10 @@
-/** Reports how far a run has driven the operator, and judges the final state of the run without faults. */
+/**
+ * Reports how far a run has driven an operator, as the phase and conditions of each custom resource.
+ *
+ * It also judges the reference run, which is the run without faults that a systematic search compares all others with.
+ * For example, if a custom resource has the phase Failed even there, equal final states would prove little, so the
+ * verdict is inconclusive. Such a finding is called a doubt.
+ */
 
 import { findResourceByName } from '#api/schema/schema'
 import { isRecord } from '#base/collections/records'

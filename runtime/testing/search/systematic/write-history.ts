@@ -1,4 +1,10 @@
-/** Finds the writes of the controllers under test that caused the problems of a failed run. */
+/**
+ * Answers questions about the API writes of one run in a systematic fault search, to find the write that caused a
+ * failure. For example, if a field ends up different from the run without faults, `findHarmfulWrite` returns the write
+ * that last changed it, provided that it came after the fault. `format` lists the writes around both for the report.
+ *
+ * An object is named as `Kind/namespace/name`, with `*` for the random part of a generated name.
+ */
 
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatObjectId } from '#api/assumptions/assumption'
