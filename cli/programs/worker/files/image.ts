@@ -2,9 +2,9 @@
  * The files that stand for the image of a container that runs the user's Node.js program. Nothing is copied:
  * `findImageEntry` maps a path in the container to a file on the host, which is the machine that runs the test.
  *
- *     /app/src/server.js          /home/me/shop/src/server.js
- *     /app/node_modules/express   wherever Node finds express from /home/me/shop, such as in pnpm's store
- *     /app-linked-1               /home/me/shared, a package of the same workspace
+ *     /app/src/server.js          ~/shop/src/server.js
+ *     /app/node_modules/express   wherever Node finds express from ~/shop, such as in pnpm's store
+ *     /app-linked-1               ~/shared, a package of the same workspace
  *     /app/.env                   withheld: the program does not see it
  *
  * There are three kinds of package. To place one is to give its folder a path in the container, on first use.
