@@ -11,6 +11,9 @@
  * An instance serves one step. The first step is `initialize(input).start()`, and each later one is `process(event)`.
  * Both return the next snapshot and the effects. Meanwhile, XState calls back the methods from `execute` on, through
  * the scope that `createActorScope` builds.
+ *
+ * `delivery` is no constant: it always has the time, the sender and the seed of the step in progress. A note is an
+ * effect that only records a fact for tests and reports, under a topic and a key.
  */
 
 import type {
@@ -228,16 +231,20 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
     const xstate = this.xstate as AnyMachineSnapshot
     let { value, context } = xstate
     if (identity.logic !== undefined) {
-      // Logic without a machine is shown by the chart of its status.
+      // Logic without a machine, such as a stub, is shown by a chart with the states `active`, `done` and `error`. That
+      // chart has no state `stopped`.
       const { status, ...fields } = xstate
       value = status === 'stopped' ? 'active' : status
       context = fields
       transitions.push(...(this.machine.states.active?.transitions.get(status) ?? []))
     }
     const { reads, drawCount } = this.globals
-    // The notes come first, because the call stack expects the event for the parent last.
+    // The note comes first, because tree-effects.ts recognizes the event for the parent as the last effect. One read is
+    // enough to show that the actor depends on the clock or on randomness.
     if (reads.length > 0)
       effects.unshift({ do: 'note', topic: READ_GLOBAL_TOPIC, key: `${identity.root} reads ${reads[0]}`, value: {} })
+    // The actor system removes an actor whose status is `done`. A retained one must stay, so that its output can be
+    // read. Its true status is in `xstate`.
     const status = identity.retained ? 'active' : xstate.status
     const { lastError } = this
     const snapshot = { value, context, status, xstate, identity, emitted, childCount, drawCount, children, lastError }
@@ -271,7 +278,8 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
       },
     })
     if (isThenable(exec?.(args, params))) this.effects.push(noteAssumption('async-action', this.identity.root, type))
-    // An action that reads the clock for a log line leaves a search complete. One that might send at another time does not.
+    // `exploreStateSpace` tries only one time, so it cannot pass if an actor depends on the clock. An action that
+    // cannot send, such as one that logs, affects nothing, so its reads of the clock are dropped from `reads`.
     const maySend = takesActor || this.effects.length > effectCount
     if (!maySend) reads.push(...reads.splice(readCount).filter((name) => !isClock(name)))
   }
@@ -291,6 +299,7 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
   }
 
   emit(event: AnyEventObject): void {
+    // The simulator's own actions and actor logic, such as `runKubectl`, pass on their effects as this event.
     if (event.type === 'effects') this.effects.push(...event.effects)
     else this.emitted.push(event)
   }
@@ -347,6 +356,7 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
     return this.timerKeys
   }
 
+  /** XState calls this first for every child, so `createChild` can use `childCount` in the address. */
   nameChild(): string {
     return `x:${++this.childCount}`
   }
@@ -360,6 +370,7 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
     if (systemId && this.tree.listRegisteredActors().has(systemId))
       throw new Error(`Actor with system ID '${systemId}' already exists.`)
     const { self: parent, root, stubs } = this.identity
+    // The names are the child's ID, its `systemId` and its name in `setup`, as far as it has them, in that order.
     const names = listActorNames({ id, systemId, src })
     const label = findLogicKind(logic) === undefined ? id : names.at(-1)
     // The counter keeps the events for a stopped child from reaching its successor.
