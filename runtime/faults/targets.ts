@@ -1,7 +1,7 @@
 /**
  * Checks that a fault's target exists, and decides which requests a fault's filter selects.
  *
- * A fault with a misspelt name would do nothing, and its test would pass without having been tested. The kinds of fault
+ * A fault with a misspelt name would do nothing, and its test would pass without meeting the fault. The kinds of fault
  * therefore call the `require…` functions and `checkRequestFilter`, which throw an error with advice:
  *
  *     requireHost(cluster, 'node-l')    // there is no host "node-l"; did you mean "node-1"? …
