@@ -1,4 +1,8 @@
-/** A run of a model that waits after its last step, until the user clicks another event or ends the path. */
+/**
+ * A run of a model-based test that the user steers in the inspector. The run takes the steps of `path`, which is a
+ * sequence of the model's events. It then waits inside `afterStep`, until `take` supplies the event that the user has
+ * clicked, or `end` finishes the run.
+ */
 
 import type { Simulation } from '#runtime/actor-system/simulation/simulation'
 import type { Cluster } from '#runtime/cluster/cluster'

@@ -1,4 +1,8 @@
-/** Makes sure that each system of a model is torn down once, even if its run hangs or the process is stopped. */
+/**
+ * Makes sure that the inspector calls the `teardown` of a model-based test once for each system, even if a run hangs or
+ * the process is stopped. A system is whatever the test's `setup` returns, such as a real server.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RunAbandonedError } from '#runtime/testing/engine/errors'
 import type { ParsedModelTest } from '#runtime/testing/model/options/test-options'

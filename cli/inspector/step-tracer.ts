@@ -1,4 +1,10 @@
-/** Traces a model's live system. A replay would call the user's machines twice, which could change the next step. */
+/**
+ * Records the trace that the inspector shows while a model-based test is running. Other traces come from a replay, but
+ * that would call the user's machines twice, which could change the model's next step.
+ *
+ * A step of the model is one of its events, and yields one chunk of the trace. `stepCount` and `MAX_TRACE_STEPS`
+ * instead count the much smaller steps of the simulation.
+ */
 
 import { createSimulation, type Simulation } from '#runtime/actor-system/simulation/simulation'
 import type { Cluster } from '#runtime/cluster/cluster'
@@ -45,6 +51,8 @@ export class StepTracer {
       return
     }
     recorder.stop()
+    // The trace has grown too long. A new one begins, with an entry for each of the model's steps but not their
+    // history.
     const restarted = this.record(this.source)
     restarted.mark('note', `Earlier history was dropped after ${MAX_TRACE_STEPS} steps.`)
     this.chunks = [...this.chunks.flatMap(({ modelSteps }) => modelSteps), step].map((each) => {

@@ -1,7 +1,10 @@
 /**
- * Re-signs ServiceAccount tokens as they pass between the simulation and its clients. The secret key stays in this
- * class, so recordings replay without it. See docs/decisions/0015-tokens-are-signed-at-the-gateway.md.
+ * Re-signs ServiceAccount tokens as they pass between the simulation and the real clients of `orrery serve`. The
+ * simulation signs with a fixed key, which anyone could use to forge a token, so clients get and must present tokens
+ * with a secret key instead. That key stays out of the simulation, so recordings replay without it. See
+ * docs/decisions/0015-tokens-are-signed-at-the-gateway.md.
  */
+
 import { randomBytes } from 'node:crypto'
 import type { EventObject } from 'xstate'
 import { getJwtSignedContent, isJwtSignedWith, replaceJwtSignature, signJwt } from '#api/authentication/jwt'
@@ -30,6 +33,7 @@ export class ServiceAccountTokenSigner {
     if (token === undefined) return event
     if (isJwtSignedWith(token, this.key))
       return withBody(setToken(body, 'spec', replaceJwtSignature(token, SIMULATION_SIGNING_KEY)))
+    // A client's token with the simulation's signature is forged. Without that signature, it fails the review.
     return isJwtSignedWith(token, SIMULATION_SIGNING_KEY)
       ? withBody(setToken(body, 'spec', `${getJwtSignedContent(token)}.`))
       : event

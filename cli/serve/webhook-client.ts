@@ -1,4 +1,8 @@
-/** Posts a review to a webhook server, with client-go's error messages. Redirects are not followed. */
+/**
+ * Posts a review, such as an AdmissionReview, from the simulated API server to a real webhook server over HTTPS. Node's
+ * errors are reworded as client-go's, such as `dial tcp 127.0.0.1:9443: connect: connection refused`. Redirects are not
+ * followed.
+ */
 
 import type { IncomingMessage } from 'node:http'
 import { type Agent, request } from 'node:https'

@@ -1,4 +1,11 @@
-/** A cluster's recording, and the copies of the cluster that are made from it. */
+/**
+ * A cluster's recording, and the copies of the cluster that are made from it. The recording lists what was done to the
+ * cluster from outside, such as commands and faults. A fork is an independent copy of the running simulation.
+ *
+ * A run is deterministic, so its past need not be stored. `RunHistory` keeps one fork from the start, and replays the
+ * recording on a copy of it: up to a given time for `rewind`, or in full for a trace, which is the step-by-step record
+ * that `cluster.why` and the diagrams read.
+ */
 
 import { type Duration, formatSimulatedTime } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'

@@ -1,4 +1,8 @@
-/** Draws a tree of actors as one picture: the flow of its main machine, and a box for each other machine. */
+/**
+ * Draws a Kubernetes component, such as the kubelet, which the simulator models as several statecharts, called
+ * machines. The picture has the flow of the main machine, which is a short diagram of its main steps. Below that, each
+ * other machine has a box with its purpose and the number of actors that run it. Start with `renderComponentSvg`.
+ */
 
 import { groupToMap } from '#actor-model/base/collections'
 import { type Figure, getSlideScale, MAX_FIGURE_SIZE } from './slides.ts'

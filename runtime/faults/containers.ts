@@ -1,4 +1,8 @@
-/** Helpers for faults inside pods, which select running containers and apply again when a container restarts. */
+/**
+ * Helpers for the kinds of fault that act inside containers. `defineContainerFault` selects the pods and their running
+ * containers, so that a kind only has to say, in `planContainer`, what happens to one container. With
+ * `survivesRestarts`, the fault is applied again to each container that replaces an affected one.
+ */
 
 import type * as v from 'valibot'
 import { type ActorAddress, getAddressHost } from '#actor-model/contract'
@@ -178,6 +182,7 @@ export function planContainerFault<Name extends keyof ContainerFaults>(
   name: Name,
   faultValue: ContainerFaults[Name],
 ): FaultEffect {
+  // The metrics server reports the use of CPU and memory, so it must learn of these faults too.
   const isMeasured = name === 'cpuMillis' || name === 'memoryBytes'
   const isAmount = isMeasured || name === 'diskBytes' || name === 'requestMs'
   const target = `${name} ${address}`

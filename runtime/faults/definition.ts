@@ -1,4 +1,12 @@
-/** What an entry of the fault table consists of. */
+/**
+ * The types and helpers with which the files in kinds/ define each kind of fault. Start with `FaultBehaviour`. A kind
+ * acts in one or both of two ways:
+ * - Its `plan` returns effects. An effect changes one target, such as the power of a host, and most are reverted when
+ *   the fault ends. Several faults can hold the same target: see `afterLastFault` and `toPreviousValue`.
+ * - Its `interceptor` sees the matching requests, and can answer, withhold or drop them.
+ *
+ * `injected` is a fault's count of how often it has acted.
+ */
 
 import * as v from 'valibot'
 import type { EventObject } from 'xstate'

@@ -1,4 +1,11 @@
-/** Passes faults to the sockets on which the user's programs make their calls. */
+/**
+ * Passes faults to the sockets on which the user's Node.js programs make their calls. A fault intercepts a packet or an
+ * API request, but the program must notice it on a socket, for example as a reset in place of the response. These
+ * functions find that socket, and send a `call.fault` event to its process.
+ *
+ * A segment is a packet with the raw data of a socket.
+ */
+
 import type { EventObject } from 'xstate'
 import type { Address } from '#actor-model/contract'
 import { formatSystem } from '#machines/container/node-process/socket-table'

@@ -1,4 +1,11 @@
-/** Attributes a request to the controller that sent it. */
+/**
+ * Attributes a request to the controller or the program that sent it, so that a fault can select requests by their
+ * sender. For example, the creation of a Job's pod comes from the process kube-controller-manager, and `findSender`
+ * names the controller `job`.
+ *
+ * A program is the user's Node.js code in a simulated container. This file also recognizes a program's calls and
+ * responses among the packets of the network. A segment is a packet with the raw data of a socket.
+ */
 
 import type { EventObject } from 'xstate'
 import { type Address, getAddressHost } from '#actor-model/contract'

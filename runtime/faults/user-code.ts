@@ -1,4 +1,12 @@
-/** The one list of the user's code in a cluster, which the fault searches take for the system under test. */
+/**
+ * The one list of the user's code in a cluster, which the fault searches take for the system under test. It has three
+ * types:
+ * - A program is Node.js code that runs in a container, from the option `images`.
+ * - A controller comes from the option `controllers`, and runs inside kube-controller-manager.
+ * - An actor is an XState machine that was started with `cluster.spawn`.
+ *
+ * A stand-in only replaces a dependency, such as a fake database, and so is not under test.
+ */
 
 import { type Address, getAddressHost } from '#actor-model/contract'
 import type { ImageBehaviour } from '#api/meta/image-behaviour'

@@ -1,4 +1,11 @@
-/** Turns the observations of an experiment into violations: applies every rule, and selects the causes to report. */
+/**
+ * Turns what one experiment of the manifest check has observed into violations. A harm is a bad effect, such as
+ * downtime, and a rule names its cause, such as a single replica. Start with `resolveObservation`.
+ *
+ * Every rule is applied, and what would only repeat a finding is dropped: a cause that another rule supersedes, and a
+ * harm that follows from an earlier one, as failed requests follow from downtime. A harm for which no rule finds a
+ * cause is reported as `unexplained`.
+ */
 
 import { compareStrings } from '#base/collections/compare'
 import { getWorkloadId } from './change/compare-with-base.ts'
@@ -53,6 +60,7 @@ function toCandidate(rule: Rule, detection: Detection, observation: ObservationW
   const { harm, explains = harm ? [harm] : [], detail, recoversWithFix } = detection
   const { property, object, workload, message, evidence } = { ...harm, ...detection } as HarmSummary
   const limits = [rule.severity, detection.severity, harm?.severity]
+  // The mildest of these wins.
   const severity = SEVERITIES.find((each) => limits.includes(each))
   const mayRestOnProgram = rule.dependsOnProgram && severity === 'error'
   const assumption =

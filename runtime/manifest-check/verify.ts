@@ -1,4 +1,11 @@
-/** Tries the suggested patches. One is verified if its harm is gone, nothing new appears, and its release is safe. */
+/**
+ * Tries the patches that the manifest check suggests for its findings, by repeating the check with them. A patch is
+ * verified if three things hold: the harm behind its finding, such as downtime, is gone; no new finding appears; and
+ * its release, which is the upgrade from the unpatched manifests to the patched ones, is safe.
+ *
+ * All patches are tried together. If that fails, the patch to blame is replaced by the next one for its finding. If no
+ * single patch is to blame, each half is tried in turn. Start with `verifyPatches`.
+ */
 
 import { deepEqual } from '#base/collections/equality'
 import { isRecord } from '#base/collections/records'
@@ -103,6 +110,7 @@ class PatchVerifier<Result extends RunOutcome> {
   /** Returns `accepted` plus the patches that pass together with it. Bisects if a failure points to no single patch. */
   *extend(accepted: readonly PatchAttempt[], attempts: readonly PatchAttempt[]): Task<readonly PatchAttempt[]> {
     const all = [...accepted, ...attempts]
+    // Of two patches that give one field different values, the later one gives way to its next alternative.
     const overruled = attempts.find((attempt) =>
       all.slice(0, all.indexOf(attempt)).some((other) => patchesConflict(other, attempt)),
     )
@@ -147,6 +155,7 @@ class PatchVerifier<Result extends RunOutcome> {
   private *runTrial(attempts: readonly PatchAttempt[]): Task<VerificationFailure | undefined> {
     const version = { patches: [...new Set(attempts.map(({ patch }) => patch))] }
     const { jobs } = yield* requestPlan(this.batch, version)
+    // This is a failure without a culprit: no experiment can run, so nothing would be verified.
     if (jobs.length === 0) return { ineffective: [], appeared: [] }
     // The patches are judged like a change whose base is the input, and that plan lists the workloads they cannot affect.
     const { base } = yield* requestPlan(this.batch, { ...version, fromInput: true })

@@ -1,4 +1,9 @@
-/** Loads one version of a repository in parts, each of which may fail on its own. */
+/**
+ * Loads the manifests of a whole repository for `orrery check`, either before or after a change. Each file,
+ * kustomization, chart, or Flux or Argo CD application is a part. A part that cannot be loaded gets a `problem` instead
+ * of throwing, so that one broken chart does not hide the other parts.
+ */
+
 import { dirname, join, relative, sep } from 'node:path'
 import type { ApiProfile } from '#api/schema/schema'
 import { type ManifestText, readManifestTexts } from '#manifests/manifests'

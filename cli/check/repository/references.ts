@@ -1,4 +1,11 @@
-/** Finds the objects that must be simulated with a change. References match by name: a false match only costs time. */
+/**
+ * Finds the objects of a repository that `orrery check` must simulate together with a change. For example, a changed
+ * ConfigMap brings in the Deployment that mounts it, and that Deployment brings in its Service and its Secrets. Start
+ * with `collectRelatedObjects`.
+ *
+ * Most references are guessed from a name that occurs among an object's values. A false match only costs time.
+ */
+
 import { POD_SPEC_PATHS } from '#api/assumptions/origin'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { isBuiltInGroup } from '#api/versions/other-releases'
@@ -114,6 +121,7 @@ export function collectRelatedObjects(
   own: readonly LocatedManifest[],
   all: readonly LocatedManifest[],
 ): ReadonlySet<LocatedManifest> {
+  // Both loops below also visit the objects that they add to their sets.
   const [sources, related] = [new Set(changed), new Set(own)]
   for (const source of sources)
     for (const user of all.filter((each) => dependsOn(each, source))) {

@@ -1,4 +1,9 @@
-/** Repeats a command or call of a test that fails only because of a random fault. See docs/reference/faults.md. */
+/**
+ * Repeats a command or call of a test that fails only because of a random fault, which is one that a fault search has
+ * injected and the test cannot foresee. For example, `kubectl apply` is retried every five seconds while such a fault
+ * keeps the API server down. If a fault of the script, which is the test function itself, explains the failure, the
+ * error is thrown at once. See docs/reference/faults.md.
+ */
 
 import { isUnavailable } from '#client/errors'
 import { ADMIN_USER } from '#protocol/kubectl'
@@ -157,10 +162,12 @@ function watchScriptFaults({ system, clock, options }: ObservedControlPlane): ()
   const lastWriteMs = before.length === 0 ? -Infinity : clock.findLastWriteMs()
   const explainsFailure = ({ id, fault, status, injected, startedAtMs }: FaultState): boolean => {
     if (startedAtMs === undefined) return false
+    // The IDs of faults count from 1, in the order of this list.
     const earlier = before[id - 1]
     if (canFailAdminRequest(fault)) return injected > (earlier?.injected ?? 0)
     const hosts = listCurrentControlPlanes(system, options)
     const wasActive = status === 'active' || earlier?.status !== 'ended'
+    // A write after the fault's start shows that the API has survived the fault, or has recovered from it.
     const hasWrittenSince = lastWriteMs > startedAtMs + IN_FLIGHT_MS
     return (wasActive && isolatesWorkstation(fault, hosts)) || (!hasWrittenSince && strikesApi(fault, hosts))
   }

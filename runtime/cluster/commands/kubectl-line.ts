@@ -1,4 +1,8 @@
-/** Turns what a script passes to `kubectl` into a command line that holds everything it reads. */
+/**
+ * Turns the arguments of `cluster.kubectl` into a command that holds everything it reads. For `apply -f web.yaml`, the
+ * file is read here and its content is put into the command, because the simulation has no I/O. Start with
+ * `createCommandLine`.
+ */
 
 import { ShellSyntaxError } from '#machines/container/shell/errors'
 import { CommandLineError, listPaths, parseCommandLine } from '#machines/kubectl/command-line'

@@ -1,4 +1,7 @@
-/** How a kubectl command ends. */
+/**
+ * `KubectlResult`, which has the exit code and the output of a kubectl or Helm command, and `KubectlError`, which a
+ * failed command throws. The error's message hides the values of Secrets, whereas its `result` keeps them.
+ */
 
 import { deepFreeze } from '#base/collections/deep-freeze'
 import { formatFieldPaths } from '#base/collections/field-changes'
@@ -130,7 +133,10 @@ export class KubectlError extends Error {
   }
 }
 
-/** Returns the error of a command, after teaching `redactor` what the command has sent in vain. */
+/**
+ * Returns the error of a command, after teaching `redactor` the Secret values in the command, which the API server may
+ * never have stored.
+ */
 export function createCommandError(
   title: string,
   command: KubectlCommand,

@@ -1,4 +1,8 @@
-/** Completes the request of a script as kubectl would: from a short name of its resource, and from its body. */
+/**
+ * Completes the API request that a test passes to `kubectl.request`, as a real client would. For example,
+ * `{ verb: 'update', resource: 'deploy', body }` gets the full name of its resource, and takes the API version and the
+ * object's name from `body`.
+ */
 
 import * as v from 'valibot'
 import { SortedMap } from '#actor-model/base/sorted-map'

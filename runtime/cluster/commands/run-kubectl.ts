@@ -1,4 +1,8 @@
-/** The actor logic with which a user's machine calls Kubernetes. Its child runs kubectl's own statechart. */
+/**
+ * `runKubectl`, with which a user's XState machine runs a kubectl command. It spawns a child actor with the statechart
+ * of the simulated kubectl, and turns that child's `kubectl.finished` event into its own output or error.
+ */
+
 import type { AnyActorScope, Snapshot } from 'xstate'
 import { spawn } from '#actor-model/contract'
 import { CommandLineError, needsWorkstation, parseCommandLine } from '#machines/kubectl/command-line'

@@ -1,4 +1,9 @@
-/** The statechart of one object of a controller made by `defineController`. */
+/**
+ * The statechart that reconciles one object for a controller made by `defineController`. The state `reconciling` runs
+ * the user's function as far as its first request without a response. The machine sends that request, adds the response
+ * to `exchanges`, and runs the function again from its start: see run-reconcile.ts.
+ */
+
 import { setup } from 'xstate'
 import {
   type CallLostEvent,

@@ -1,4 +1,11 @@
-/** Advances a user's `reconcile` function to its next API request, by running it against the responses so far. */
+/**
+ * Advances a user's `reconcile` function to its next request. The function is synchronous, but a response takes
+ * simulated time, so the function is run again from its start after each response.
+ *
+ * For example, a `reconcile` that makes two requests runs three times. A request that has been answered gets its
+ * recorded response at once. The first new one throws `SUSPENDED`, which ends that run, and machine.ts then sends the
+ * request. So the function must make the same requests each time.
+ */
 
 import { getErrorMessage } from '#actor-model/base/error-message'
 import { checkArguments, rejectExtraArguments } from '#actor-model/options/arguments'
@@ -98,6 +105,7 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
     checkArguments('setControllerReference(dependent)', arguments, [openObject()])
     return addControllerReference(profile, reconciled, dependent)
   }
+  // A result with `requeue` keeps this outcome too, because it is requeued with back-off, like an error.
   let end: Omit<ReconcileProgress, 'events'> = { outcome: 'failed' }
   try {
     const context = {
@@ -123,6 +131,7 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
     throw new UsageError(
       `reconcile of ${key} is not deterministic. The simulator runs it again after each response, and this time it did not repeat "${describeRequest(changed)}". Use nowMs instead of Date.now, generateName instead of Math.random, and keep state in objects instead of variables.`,
     )
+  // The list of requests decides whether the function is waiting, because the user's code may have caught `SUSPENDED`.
   const request = requests[exchanges.length]
   return request === undefined ? { ...end, events, accessLog } : { outcome: 'waiting', request, events }
 }

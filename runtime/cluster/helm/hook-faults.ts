@@ -1,4 +1,7 @@
-/** Finds the generated fault that has hit one run of a hook. See docs/reference/helm.md#in-a-test. */
+/**
+ * Finds the generated fault that has hit one run of a Helm hook. A generated fault is one that a fault search has
+ * injected, such as a power loss of the node on which a migration Job is running. See docs/reference/helm.md#in-a-test.
+ */
 
 import type { ManifestObject } from '#protocol/kubectl'
 import { objectKey, type Pod } from '#protocol/objects'

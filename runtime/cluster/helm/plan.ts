@@ -1,4 +1,9 @@
-/** Asks the real Helm what an installation or upgrade consists of. */
+/**
+ * Asks the real Helm what an installation or upgrade consists of. `planRelease` runs the command with
+ * `--dry-run=server --output json`, which gives the release with its rendered manifests and hooks. The simulator then
+ * applies those itself. `readCrds` gets the files of `crds/` separately.
+ */
+
 import { guessPlural } from '#api/meta/plural'
 import { getGitVersion } from '#api/versions/releases'
 import type { ManifestObject } from '#protocol/kubectl'

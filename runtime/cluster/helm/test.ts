@@ -1,4 +1,8 @@
-/** `helm test`, which is a check only if the result of a test was simulated and not assumed. */
+/**
+ * `helm test`, which runs the test hooks of a release. The simulator does not run images, and assumes that a command
+ * which it does not know succeeds. Such a hook proves nothing, so it causes a warning. `helm test` counts as a check of
+ * the user's test only if some container's result was simulated, as when its script needs a server's response.
+ */
 
 import { isNotFound } from '#client/errors'
 import type { ContainerContext } from '#machines/container/container-context'
@@ -66,6 +70,7 @@ export function test(session: HelmSession, history: readonly Revision[]): string
         `${name} runs a command that the simulator cannot run and assumed to succeed, so this Helm test checks nothing. Describe its image in the option images, with dependsOn or exitCode`,
       )
   if (containers.size === 0) warnings.add(NO_TESTS_WARNING)
+  // `checkedWaits` counts the checks that the user's test has made.
   if (assumed.length < containers.size || needsServer.size > 0) cluster.clock.checkedWaits++
   return output
 }

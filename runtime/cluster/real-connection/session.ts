@@ -1,4 +1,11 @@
-/** Drives a cluster's clock with the events of a real connection. */
+/**
+ * Drives the clock of a `Cluster` that is connected to a real Kubernetes cluster. Whenever a test waits, the clock
+ * calls `synchronize`, which takes the next event from the connection, such as a write that a watch has seen or the
+ * exit of kubectl, and moves the time to its arrival. So `clock.now` can lag behind `presentMs`, the real time.
+ *
+ * A heartbeat is the connection's own signal that all watches are connected. From an `interruption` until the next
+ * heartbeat, the test's copies of the objects may be outdated.
+ */
 
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { ResourceInfo } from '#api/schema/schema'

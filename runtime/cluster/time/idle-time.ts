@@ -1,4 +1,8 @@
-/** Decides whether a cluster's idle time may be skipped: all writes are heartbeats, and nothing depends on them. */
+/**
+ * Decides whether the clock may jump over a cluster's idle time, instead of simulating each periodic timer, called a
+ * tick. That needs two things: all recent writes are routine, such as the renewal of a Lease, and nothing would miss
+ * them, as a user's controller that watches Leases would.
+ */
 
 import { deepEqual } from '#base/collections/equality'
 import type { MvccKeyChange, MvccStore } from '#machines/control-plane/etcd/mvcc/store'
@@ -31,6 +35,7 @@ export function isRoutineChange({ kv, prev }: MvccKeyChange): boolean {
   if (resource === 'events') return after === undefined
   if (before === undefined || after === undefined) return false
   if (resource === 'leases') return (before as Lease).spec?.holderIdentity === (after as Lease).spec?.holderIdentity
+  // `minions` is the name of Nodes in etcd's keys.
   return resource === 'minions' && deepEqual(withoutHeartbeat(before as Node), withoutHeartbeat(after as Node))
 }
 

@@ -1,4 +1,8 @@
-/** The waits of a `Cluster` that throw at their limit, and so count as checks. */
+/**
+ * Implements `cluster.runUntil` and `cluster.waitForReady`, which advance time until something is true. They throw a
+ * `WaitTimeoutError` at their limit, so each counts as a check that the test has made, in `clock.checkedWaits`.
+ * `runFor`, which is `cluster.run`, only lets time pass.
+ */
 
 import { type Duration, formatSimulatedTime, toMilliseconds } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
@@ -128,6 +132,7 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
     return lastAttempt.value
   }
   const ownLog = new ReadLog(cluster.reader)
+  // A running test tracks what the condition reads. Outside a test, a log of our own does, for the error's message.
   const [tracked, log] = cluster.queries.listener?.onWait(cluster, name, evaluate) ?? [
     () => ownLog.record(evaluate),
     ownLog,

@@ -1,6 +1,8 @@
 /**
- * The rule for every limit that a test has not set itself: a generated fault, which the script cannot foresee, does not
- * use it up. See docs/reference/faults.md#time-limits.
+ * Extends the default time limits of a test's waits and commands when a fault search has injected a fault, called a
+ * generated fault. The script, which is the test function, cannot foresee such a fault, so the fault must not use up
+ * the limit. For example, a wait with a default limit lasts until at least five minutes after the fault has ended.
+ * Start with `Deadline`. See docs/reference/faults.md#time-limits.
  */
 
 import type { ActorSystem } from '#runtime/actor-system/actor-system'

@@ -1,4 +1,9 @@
-/** Judges the time that the calls of a condition take. See docs/concepts/waiting.md#send-a-request-in-a-condition. */
+/**
+ * Decides whether a wait's condition has returned true in time, given that calling it can take time too, as when it
+ * sends a request. For example, a call that starts at 9s and returns true at 15s is too late for a limit of 10s. See
+ * docs/concepts/waiting.md#send-a-request-in-a-condition.
+ */
+
 import { formatRoundedDuration } from '#actor-model/options/duration'
 
 /** The last poll of a condition starts at its limit, so a result may come this much later. */

@@ -1,4 +1,8 @@
-/** Sets the label of a row in lines, with a coloured background behind each short name. */
+/**
+ * Wraps and renders the label of a row in a sequence diagram. A short name, such as `web-B2` in place of a pod's
+ * generated name, gets a coloured background, by which a reader can follow it from row to row.
+ */
+
 import type { SequenceDiagram, SequenceMessage } from '../sequence.ts'
 import { type Point, renderRect, renderText, type Size } from '../svg.ts'
 import { LINE_HEIGHT_PX, measureText } from '../text.ts'

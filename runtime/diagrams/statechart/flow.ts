@@ -1,4 +1,9 @@
-/** Lays out a main flow for a document, where a slide's heading and fixed size are missing. */
+/**
+ * Prepares a main flow for a document. A main flow is the short picture of a statechart, with only the steps that the
+ * machine's `meta.slide` selects. Unlike a slide, a document has no heading for the picture and no fixed height, so the
+ * flow gets a frame with its title, and only has to fit a width.
+ */
+
 import { MAX_FIGURE_SIZE } from '../slides.ts'
 import { markAllPasses } from './latest-pass.ts'
 import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './layout.ts'

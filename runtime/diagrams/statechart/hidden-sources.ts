@@ -1,4 +1,8 @@
-/** Names the state inside a collapsed state from which an arrow starts, wherever the arrow says too little without it. */
+/**
+ * Says where an arrow starts if it leaves a collapsed state, which is drawn as one box without its children. For
+ * example, two exits that are both labelled `cancel` become `cancel (from pending)` and `cancel (from rejected)`.
+ */
+
 import { getEvent } from './guard-order.ts'
 import { isWithinState, type Statechart, type StatechartTransition } from './model.ts'
 

@@ -1,4 +1,12 @@
-/** Fits a statechart on slides: whole, without its side paths, collapsed, or split. */
+/**
+ * Fits a statechart on slides with legible text. `layoutStatechartSlides` draws the main flow, if the machine's
+ * `meta.slide` selects one. Otherwise it takes the first of these that fits:
+ * - the whole statechart;
+ * - the statechart without the states and transitions that are marked as side paths;
+ * - an overview in which compound states are collapsed into one box each, followed by slides for their insides. An
+ *   overview that is still too large is split over several slides.
+ */
+
 import { fitsOnSlide, getSlideScale, splitIntoSlidesAsync } from '../slides.ts'
 import { createOverlaidStepsView, type FlowOptions } from './flow.ts'
 import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './layout.ts'
@@ -157,6 +165,7 @@ async function layoutLevels(
   if (whole !== undefined && fitsOnSlide(whole)) return [whole]
   let slides = await layoutViewSlides(overview)
   const opened: string[] = []
+  // An overview on one slide may have room to show the children of some collapsed states after all.
   for (const path of slides.length === 1 ? listCollapsed(slides) : []) {
     const larger = await layoutLargest(createView(1, [...opened, path]))
     if (!fitsOnSlide(larger)) continue

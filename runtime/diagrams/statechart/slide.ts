@@ -1,4 +1,15 @@
-/** Reduces a statechart to what it marks as its main flow: the steps of `meta.slide`, or all but its side paths. */
+/**
+ * Reduces a statechart to its main flow, which is a short picture that the machine describes in its `meta`:
+ *
+ *     slide: { states: { idle: 'Idle', syncing: 'Sync' }, arrows: { 'idle > syncing': 'watch event' } }
+ *
+ * Each listed state becomes a box, called a step, which also stands for its children and for the states that `owns`
+ * gives it. An arrow may pass through states that belong to no step, but real transitions must join its ends. Start
+ * with `createSelectedStepsView`.
+ *
+ * `omitSidePaths` is a milder reduction. It removes only the states and transitions that are marked as side paths.
+ */
+
 import { DiagramOptionsError } from '../errors.ts'
 import { findCaptionKind, isSideTransition, namesError } from './labels.ts'
 import {

@@ -1,4 +1,8 @@
-/** Faults of a client whose process is outside the simulation. Whoever owns that process carries out the kill. */
+/**
+ * Faults of an external client, which is a real process outside the simulation, such as an operator under test. The
+ * simulation cannot kill that process, so a fault only announces the kill, and the code that has started the process
+ * carries it out: see `observeClientCrashes`.
+ */
 
 import * as v from 'valibot'
 import { UsageError } from '#actor-model/options/usage-error'
@@ -59,6 +63,7 @@ function restartWithStaleLists(context: FaultContext, user: string, revision: nu
   const watches = listOpenWatches(context.system, user)
   for (const resource of only === undefined ? new Set(watches.map((watch) => watch.resource)) : [only]) {
     const own = watches.filter((watch) => watch.resource === resource)
+    // Each informer lists once after the restart. Without an open watch, one list is assumed.
     const times = own.length === 0 ? 1 : own.filter(isInformerWatch).length
     if (times > 0) injectNested(context, { kind: 'stale-list', user, resource, revision, times, duration })
   }

@@ -1,4 +1,8 @@
-/** Stops and starts one controller inside its controller manager. The manager's statechart knows nothing of this. */
+/**
+ * Lets a fault stop or restart one controller, such as `job-controller`, while the rest of its controller manager keeps
+ * running. The manager's statechart has no event for that, so these functions end and spawn the controller's actors on
+ * the manager's behalf.
+ */
 
 import { type Address, stop } from '#actor-model/contract'
 import type { InformerCacheChanged } from '#protocol/cache'

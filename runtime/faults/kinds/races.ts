@@ -1,4 +1,8 @@
-/** Faults that let another write go first. */
+/**
+ * Faults that provoke a race between API clients, by withholding a request until another write has gone first. For
+ * example, `conflict` stores an object again just before a controller's update of it arrives, so that the update fails
+ * with a genuine 409 Conflict.
+ */
 
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
@@ -97,6 +101,8 @@ export const RACE_FAULTS = {
         types: ['api.request'],
         matches: (filter, request: ApiRequest) => hasVersionPrecondition(request) && matchesRequest(filter, request),
         onRequest(_, exchange) {
+          // If the object cannot be stored again, as when it does not exist, the fault ends without counting this
+          // request.
           if (touchObject(exchange)) return withhold(exchange, HEAD_START_MS)
           exchange.abandon()
           return true

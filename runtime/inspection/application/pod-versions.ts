@@ -1,4 +1,8 @@
-/** Gives each pod the letter of its template. See docs/reference/inspection.md. */
+/**
+ * Gives each pod of a recorded run a letter for its pod template, so that pictures can tell old pods from new ones. For
+ * example, in a rollout of web, the old pods have `A` and the new ones `B`. Start with `findPodVersion`. See
+ * docs/reference/inspection.md.
+ */
 
 import { groupBy, groupToMap } from '#actor-model/base/collections'
 import { compareStrings } from '#base/collections/compare'

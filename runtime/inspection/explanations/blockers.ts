@@ -1,4 +1,8 @@
-/** Diagnoses a blocked object: phrases the question, and adds the changes in the trace that led to the blockers. */
+/**
+ * The part of `cluster.why` for an object that is waiting for something. A blocker is one present reason for that, such
+ * as `Unschedulable`. This file phrases the question, such as "Why is Node node-1 not drained?", and adds the history,
+ * which is the recorded changes that have led to the blockers. Start with `diagnoseWithHistory`.
+ */
 
 import { type ApiObject, isTerminating, type Node, type Pod } from '#protocol/objects'
 import type { Blocker, BlockerReason } from '#runtime/cluster-state/diagnosis/blocker'
@@ -32,6 +36,7 @@ export function diagnoseWithHistory(snapshot: TraceSnapshot, object: ApiObject):
   const diagnosis = diagnoseByResource(snapshot, object)
   if (diagnosis === undefined) return undefined
   const changes = diagnosis.changes.filter((change) => change !== undefined)
+  // The object may also wait because a fault holds up a request or a watch event, or because a write is rejected.
   const request = snapshot.findInterception(snapshot.getKey(object), changes)
   const { awaited = [] } = diagnosis
   const heldEvent = findHeldWatchEvent(snapshot, awaited) ?? findFrozenReflector(snapshot, awaited)

@@ -1,4 +1,9 @@
-/** The changes behind the findings of the cluster autoscaler: its orders, its taints, and the faults in its way. */
+/**
+ * The part of `cluster.why` that concerns the cluster autoscaler: why a pending pod has no new node yet, and why an
+ * autoscaled Node exists. The findings are the autoscaler's own conclusions about each pod. An order is its
+ * `IncreaseSize` call to the cloud, which asks for more nodes in a pool.
+ */
+
 import { getNodePoolAddress } from '#machines/cloud/provider/node-pool/messages'
 import { DELETION_CANDIDATE_TAINT, TO_BE_DELETED_TAINT } from '#protocol/cluster-autoscaler'
 import { type Node, objectKey, type Pod } from '#protocol/objects'

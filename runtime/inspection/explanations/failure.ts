@@ -1,4 +1,9 @@
-/** Explains a failed check by what it was about, for the terminal and for the inspector. */
+/**
+ * Chooses what to explain when a check of a test has failed, for the terminal and for the inspector. The choice follows
+ * what the check has read: its failed HTTP requests, the write that made its condition false, or else the objects
+ * themselves. For example, if an `always` reads a Deployment, the explanation gives the causes of the write that broke
+ * the condition. Start with `explainFailedCheck`.
+ */
 
 import type { ConditionReads } from '#runtime/cluster-state/queries/read-log'
 import { formatObjectKey, isReleaseKey, listChanges } from '../changes/changes.ts'

@@ -1,4 +1,11 @@
-/** Finds the changes that have led to each blocker. */
+/**
+ * Finds the recorded changes that have led to each blocker, for `cluster.why`. A blocker is one present reason for
+ * which an object is waiting. For example, the blocker `ClaimMissing` of a pod leads to the deletion of its
+ * PersistentVolumeClaim. Start with `traceBlocker`, which has a case for each reason.
+ *
+ * The functions named `await…` do not wait. They list the writes that a component must see before it can act, so that
+ * blockers.ts can look for a fault that withholds their watch events.
+ */
 
 import { matchesLabelSelector } from '#api/selectors/selector'
 import {

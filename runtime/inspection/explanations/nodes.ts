@@ -1,4 +1,9 @@
-/** Finds the changes of nodes that have left a pod without a place. */
+/**
+ * Finds the changes of nodes that explain why a pod cannot be scheduled, for `cluster.why`. For example, if the only
+ * node with the label that the pod selects has been tainted, this finds the write that added the taint. A node that
+ * never suited the pod explains nothing. Start with `listNodeExclusions`.
+ */
+
 import { parseQuantityValue } from '#api/meta/quantity'
 import { tolerationsTolerateTaint } from '#api/scheduling/tolerations'
 import { matchesRequiredNodeAffinity } from '#machines/control-plane/kube-scheduler/framework/node-selector'
@@ -63,6 +68,7 @@ function explainExclusion(snapshot: TraceSnapshot, pod: Pod, latestWrite: Change
   const onsets = blockers
     .flatMap((blocker) => snapshot.findOnset(latestWrite.key, blocker) ?? [])
     .filter(({ topic }) => topic !== 'create')
+  // An onset is the change with which a blocker began. A blocker without one has existed as long as the node is known.
   if (onsets.length < blockers.length) return []
   return after === undefined ? [latestWrite] : onsets
 }

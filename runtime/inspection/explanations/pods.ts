@@ -1,4 +1,11 @@
-/** The changes that have left a pod unscheduled, unready or terminating. */
+/**
+ * Finds the recorded changes that have left a pod unscheduled, unready or terminating, for `cluster.why`. For example,
+ * for a container that cannot start, `traceContainer` finds its last failure, and the deletion of a Secret that it
+ * needs.
+ *
+ * In a result, `awaited` lists the writes that a component must see before it can act, so that blockers.ts can look for
+ * a fault that withholds their watch events.
+ */
 
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { listUsedVolumes } from '#api/storage/used-volumes'

@@ -1,4 +1,8 @@
-/** Finds the changes of a pod template that may be why its pods fail. */
+/**
+ * Finds the changes of a pod template that may be why its pods fail, for `cluster.why`. The last change need not be the
+ * cause. For example, if one edit sets a broken image and the next only adds a label, both are listed.
+ */
+
 import { deepEqual } from '#base/collections/equality'
 import { isObjectLike } from '#base/collections/records'
 import type { ApiObject, Deployment } from '#protocol/objects'

@@ -1,4 +1,9 @@
-/** Finds the watch event that a component is waiting for. A fault in any other watch is harmless. */
+/**
+ * Finds the fault that keeps a component from seeing a write on which it has to act, for `cluster.why`. For example, a
+ * pod stays Pending because the watch event of its creation is withheld from the scheduler. `awaited` lists such
+ * writes, and a fault in any other watch is not blamed. An interception is a fault's action on one message.
+ */
+
 import type { Change } from '../changes/types.ts'
 import { type AwaitedWrites, BUILT_IN_WATCHERS, isWatchEvent, type TraceSnapshot } from './trace-snapshot.ts'
 

@@ -1,4 +1,9 @@
-/** The way that a change or a message takes between components, for the inspector's map. */
+/**
+ * Computes the arrows that the inspector's map animates for one change or one message of a recorded run. Together they
+ * are a flow, and each arrow is a leg. For example, the flow of a pod's creation goes from the controller manager
+ * through the API server to etcd, and then as a watch event to the scheduler. Start with `getChangeFlow`.
+ */
+
 import { CLOUD_API_ADDRESS, CLOUD_HOST, type CloudRequest } from '#protocol/cloud'
 import { EXTERNAL_SYSTEMS_HOST } from '#protocol/external-system'
 import { hostActor } from '#protocol/host'

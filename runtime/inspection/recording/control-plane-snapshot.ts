@@ -1,4 +1,8 @@
-/** A trace of one instant, with which a live cluster is judged by the functions that judge a recorded run. */
+/**
+ * Describes the present state of a cluster's control plane in the form of a trace, which is normally the record of a
+ * whole run. A report can then find outages, such as a scheduler without a leader, with the functions that read traces,
+ * and needs no replay of the run.
+ */
 
 import { getAddressHost } from '#actor-model/contract'
 import {

@@ -1,4 +1,11 @@
-/** Decides which names are never redacted. Hiding a name that the user chose would only reveal what a Secret holds. */
+/**
+ * Decides which names stay visible in reports even if a Secret has the same value. For example, if a Secret holds the
+ * user name `shop`, hiding that word in the name of the Deployment `shop` would only reveal the value.
+ *
+ * That applies only to names that the user has chosen. A built-in name, such as that of the ClusterRole `admin`, must
+ * not keep the password `admin` from being hidden. Start with `listPublicNames`.
+ */
+
 import { isObjectLike } from '#base/collections/records'
 import type { ApiObject } from '#protocol/objects'
 

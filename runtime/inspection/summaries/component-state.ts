@@ -1,4 +1,10 @@
-/** What the actors of a component are doing at a step of a trace. */
+/**
+ * Summarizes what a component, such as one node's kubelet, is doing at a step of a recorded run. A component consists
+ * of actors, which are running statecharts. A part is the actors of one statechart, such as all pod workers.
+ *
+ * `getProcessState` says what keeps the whole component from working, and `getPartState` gives a part's status, such as
+ * `3 running, 1 mounting`.
+ */
 
 import { groupBy, groupToMap } from '#actor-model/base/collections'
 import { type ComponentPart, findComponentOfActor, isPlumbing } from '#machines/components'
@@ -137,6 +143,7 @@ export function getPartState(
   // A controller is always `running`, and its workers say what it does.
   const hasWorkers = workers.some(isRunning)
   const running = (hasWorkers ? workers : own).filter(isRunning)
+  // The part is shown by an actor from the first of these lists that is not empty.
   const candidates = [failing, workers.filter(isRunning), workers, running].find((ids) => ids.length > 0) ?? own
   const actor = findLastWorker(trace, candidates, step)
 

@@ -1,4 +1,9 @@
-/** Chooses the actor whose statechart shows what a component does. */
+/**
+ * Chooses the actor whose statechart shows what a component does, since a component consists of many actors. For
+ * example, the controller manager is shown by the controller's worker that made its latest change. A main flow is the
+ * short picture of a statechart, and the Map is the inspector's picture of the cluster.
+ */
+
 import { type Component, findComponentOfActor, isPlumbing } from '#machines/components'
 import { listChanges } from '../changes/changes.ts'
 import { hasMainFlow } from '../trace/state-names.ts'

@@ -1,4 +1,8 @@
-/** What a report says about a live cluster, whatever its test has checked. These facts need not be causes. */
+/**
+ * Lists the troubles of a simulated cluster that a failure's report mentions whatever the test has checked, such as an
+ * outage of etcd or a crash of the user's program. They are read from the cluster's present state, and need not be
+ * causes of the failure.
+ */
 
 import type { Address } from '#actor-model/contract'
 import { PROGRAM_EXIT_TOPIC, type ProgramExitNote } from '#machines/container/node-process/observation'

@@ -1,4 +1,8 @@
-/** The processes that a trace has at any time. */
+/**
+ * Lists the simulated processes that appear anywhere in a trace, which is the record of a run, and says which of them
+ * pictures show. A process has an address such as `kubelet/node-1`, whose first part is here called its program.
+ * Plumbing means supporting processes, such as CoreDNS and the network plugin.
+ */
 
 import { groupToMap } from '#actor-model/base/collections'
 import { COMPONENTS, findComponentOfMachine } from '#machines/components'
@@ -101,6 +105,7 @@ export const listProcesses = memoizeByTrace((trace): readonly TracedProcess[] =>
     if (machine === 'unit' && trace.getStates(id, firstStep).includes('inactive'))
       add(`${address.split('/')[2]}/${host}`, host, '', firstStep)
   }
+  // `indexOf` gives -1 for any other program, which thus comes last.
   const getRank = ({ program }: TracedProcess) => PROGRAM_ORDER.indexOf(program) + 1 || PROGRAM_ORDER.length + 1
   return [...processes.values()].sort((a, b) => getRank(a) - getRank(b) || compareNumberedNames(a.address, b.address))
 })

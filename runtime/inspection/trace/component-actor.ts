@@ -1,4 +1,7 @@
-/** Finds the actor that a question is about. */
+/**
+ * Resolves a name that the user has given, such as `scheduler` or `kubelet/node-1`, to an actor of a recorded run. An
+ * actor is a running statechart. Start with `findNamedActor`.
+ */
 
 import { findSimilarName } from '#actor-model/base/nearest'
 import { UsageError } from '#actor-model/options/usage-error'

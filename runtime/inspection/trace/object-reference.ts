@@ -1,4 +1,8 @@
-/** Finds the object that a question is about. */
+/**
+ * Resolves a name that the user has given, as in `cluster.why('deployment/web')`, to the key of an object in a recorded
+ * run, such as `deployments.apps/default/web`. For an unknown name, the error suggests a similar one. Start with
+ * `resolveObjectKey`.
+ */
 
 import { findSimilarName } from '#actor-model/base/nearest'
 import { UsageError } from '#actor-model/options/usage-error'

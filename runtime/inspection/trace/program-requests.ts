@@ -1,4 +1,10 @@
-/** The requests between pods that a Node.js program sends or serves, without the hops in between. */
+/**
+ * Recognizes the requests that the user's Node.js programs send or serve while a run is traced, for sequence diagrams
+ * and reports. A request passes several hops of the simulated network, but becomes one arrow, such as `GET /items` from
+ * `pod/web-0` to `pod/api-0`.
+ *
+ * A lane is the column of one participant in the diagram, and a segment is a packet with the raw data of a socket.
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import type { ContainerContext } from '#machines/container/container-context'

@@ -1,4 +1,9 @@
-/** Compares the input with its base, and finds the workloads that the difference cannot affect. */
+/**
+ * Finds the workloads that a change of the manifests cannot affect, so that the manifest check need not disrupt them.
+ * The base is the version before the change, and `target` is the version after it. For example, an edited ConfigMap
+ * affects the workloads that name it, whereas a ResourceQuota may affect its whole namespace. Start with
+ * `listUnaffectedWorkloads`.
+ */
 
 import type { CustomResourceDefinition } from '#api/crd/crd'
 import { deepEqual } from '#base/collections/equality'

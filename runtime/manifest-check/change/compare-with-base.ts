@@ -1,4 +1,11 @@
-/** Decides which findings a change adds, and which it fixes. The change is the user's, or a set of suggested patches. */
+/**
+ * Decides which findings of the manifest check a change adds, and which it fixes. The base is the version before the
+ * user's change, and the input is the version after it. verify.ts compares the input with its patched version in the
+ * same way.
+ *
+ * A finding is new if the earlier version lacks it: see `existsInBase`. A finding is fixed only if the new version was
+ * tested as thoroughly, so its mere absence is not enough: see `isFixed`.
+ */
 
 import type { BaseSummary, CheckPlan, ExperimentJob, ExperimentResult, Violation } from '../types.ts'
 

@@ -1,4 +1,9 @@
-/** Decides for each changed object which experiment would test it, and then whether that has happened. */
+/**
+ * Tells the user which changed objects the manifest check has really tested, when it compares the manifests with their
+ * base, which is the version before the change. `planChanges` names the experiment that would test each object. For
+ * example, a PodDisruptionBudget is tested by a drain of its pods. After the runs, `getChangeCoverage` says whether
+ * that has happened, or why not.
+ */
 
 import { deepEqual } from '#base/collections/equality'
 import { isRecord } from '#base/collections/records'

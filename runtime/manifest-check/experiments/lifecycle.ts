@@ -1,4 +1,12 @@
-/** Experiments on the input as a whole, and on its configuration. */
+/**
+ * The experiments of the manifest check that concern all manifests at once, or their configuration:
+ * - `deploy` reports on the first installation, and runs each CronJob once.
+ * - `reapply` applies the same manifests again.
+ * - `configChange` edits a mounted ConfigMap or Secret, and checks that the file changes in the container.
+ * - `teardown` deletes all objects, and checks that they go away.
+ *
+ * An experiment only records facts, from which the rules in ../rules derive findings.
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import { listUnrenderedApplications } from '#manifests/applications'

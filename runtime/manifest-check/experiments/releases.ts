@@ -1,4 +1,8 @@
-/** Experiments that change one workload. */
+/**
+ * The experiments of the manifest check that disrupt one workload at a time: a rollout, a rollout with a cordoned node,
+ * a release with a broken image and its rollback, scaling to twice the replicas, and the deletion of one pod or of all.
+ * In each, `plan` lists the runs, and `disrupt` performs one of them on a copy of the cluster.
+ */
 
 import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
@@ -150,6 +154,7 @@ export const scale: Experiment = {
     scaleWorkload(run.cluster, run.workload, 2 * replicas)
     const stuck = run.settle().map((workload) => observeFailedScaleUp(run, workload, 2 * replicas))
     run.facts.push(...stuck)
+    // The workload counts as tested only if it has had more ready pods than before.
     if (run.monitor.findHistory(id)?.ready.some(([, count]) => count > replicas)) return
     const limit = stuck[0]?.shortage ?? stuck[0]?.rejectedBy
     run.skip(id, `no additional pod became ready${limit === undefined ? '' : ` (${limit})`}`)

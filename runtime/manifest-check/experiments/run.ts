@@ -1,4 +1,8 @@
-/** Defines experiments and their runs. An experiment disrupts the cluster and records facts; rules derive findings. */
+/**
+ * Defines the experiments of the manifest check. An `Experiment` disrupts the deployed application, for example by
+ * draining a node. Each of its runs gets an `ExperimentRun`, which has a copy of the cluster, waits for the workloads
+ * to recover, and collects facts, such as that a workload is stuck. The rules in ../rules derive findings from those.
+ */
 
 import { type Deployment, isTerminating, type Pod } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'

@@ -1,4 +1,11 @@
-/** Finds the harm in an experiment: stuck workloads, restarts, downtime and failed requests. Rules find the causes. */
+/**
+ * Finds the harm in one experiment of the manifest check, which is what has gone wrong: stuck workloads, blocked
+ * operations, restarts, downtime and failed requests. The rules in ../rules then find the causes. Start with
+ * `listHarm`.
+ *
+ * Three kinds sound alike. `downtime` means that a workload had no serving pod at some time. `failed-requests` means
+ * that too many requests to a Service have failed, and `outage` that they still fail at the end.
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import type { Namespace } from '#protocol/objects'
@@ -66,6 +73,7 @@ const listUnexpectedDisturbances = ({ disturbances }: WorkloadHistory): Disturba
 function listStuckWorkloads(observation: Observation): Harm[] {
   const { affected, before, histories } = observation
   const all = listFacts(observation, 'stuck')
+  // A control run repeats the steps without the disruption. What is stuck even there is reported only for that run.
   const failsAnyway = (id: string) => all.some((each) => each.id === id && each.stage === 'control-run')
   // If a workload outside the experiment was restarted or evicted, that is reported instead of its being stuck.
   const isDisturbed = (id: string) =>

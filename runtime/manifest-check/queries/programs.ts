@@ -1,4 +1,9 @@
-/** What is known about the programs in a workload's containers, and which results rest on an assumption about them. */
+/**
+ * Tells the manifest check what is known about the programs in a workload's containers, and what is only assumed. The
+ * simulator does not run images. It knows a program's behaviour, such as its start-up time or its open ports, only from
+ * a profile, which is either built in for a common image or declared by the user. A finding that rests on an assumption
+ * is at most a warning.
+ */
 
 import { describePortAssumption } from '#machines/container/assumptions'
 import { FAILED_START_CODE } from '#machines/container/dependencies/calls'

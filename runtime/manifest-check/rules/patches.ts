@@ -1,4 +1,8 @@
-/** Candidate patches for workloads. Each function returns none where its patch does not apply. */
+/**
+ * The patches that the rules of the manifest check suggest for a workload, such as a further replica or a preStop
+ * sleep. They are only candidates, which ../verify.ts tries. A function returns an empty list if its patch does not
+ * apply, as `addReplica` does for anything but a Deployment.
+ */
 
 import type { core } from '#protocol/objects'
 import { getId, getPodSpec } from '#runtime/cluster-state/queries/pod-templates'

@@ -1,4 +1,8 @@
-/** Finds what a template leaves in a setting when a value is missing or has the wrong type. */
+/**
+ * The rule of the manifest check that finds the output of a broken template, such as a Helm chart's, in a container's
+ * variables, arguments and files. For example, a missing value leaves `<no value>`, or an address without a host such
+ * as `postgres://:5432`.
+ */
 
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import { describeSetting, listContainerSettings, type Setting } from '#runtime/cluster-state/queries/settings'

@@ -1,3 +1,8 @@
+/**
+ * Shows one actor, which is a running statechart, in the inspector's Details pane, as it was at the current step of the
+ * recorded run. Its tabs have the statechart, the context and timers, and the recent messages. Start with `ActorPanel`.
+ */
+
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { formatSimulatedTime } from '#actor-model/options/duration'
@@ -78,6 +83,7 @@ export function ActorPanel({ address, failure, tab, ...props }: ChartPanelProps 
     ({ source, targets }) => targets.length > 0 && [source, ...targets].some((path) => isWithinState(path, focus)),
   )
   const hasTransition = (candidate: number) => trace.steps[candidate]?.transitions.some((taken) => isInView[taken])
+  // The buttons for the previous and next transition stop at these steps, also across restarts of the actor.
   const transitionSteps = trace
     .listIncarnations(address)
     .flatMap((each) => trace.actors[each]?.steps.filter((candidate, i) => i === 0 || hasTransition(candidate)) ?? [])

@@ -1,3 +1,9 @@
+/**
+ * The inspector's searchable tree of the actors that are running at the current step. Plumbing means the actors that
+ * only support others, such as reflectors, API clients and event recorders. A row with the `id` -1 is no actor, but a
+ * host or a branch of plumbing.
+ */
+
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { groupBy, groupToMap } from '#actor-model/base/collections'
 import { isPlumbing } from '#machines/components'

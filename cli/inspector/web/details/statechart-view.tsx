@@ -1,3 +1,9 @@
+/**
+ * The statechart in the inspector's Details pane. It is laid out for the size of the pane, in one of the `FORMS`. The
+ * focus is the compound state that the user has opened, and the overlay has the active states and the transitions just
+ * taken. Start with `StatechartView`.
+ */
+
 import type { ComponentChildren, RefObject } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'

@@ -1,4 +1,8 @@
-/** Chooses the actor whose statechart Details shows. */
+/**
+ * Chooses the subject of the inspector's Details pane, which is the actor whose statechart the pane shows. For example,
+ * a selected pod is shown by its pod worker in the kubelet. Without a selection, the subject comes from Why, the panel
+ * that explains the current step. Start with `useSubject`.
+ */
 
 import { useMemo } from 'preact/hooks'
 import { listChanges } from '#runtime/inspection/changes/changes'

@@ -1,4 +1,11 @@
-/** What Steps lists: the chapters of a story, the events of a model, or else the calls, commands and faults of a run. */
+/**
+ * Computes the entries of the inspector's Steps pane: the chapters of a story, the events of a model-based test, or
+ * else the test's calls, commands and faults. Start with `listEntries`.
+ *
+ * The field `step` is no entry of that pane, but a position in the trace, which is the record of the run. A marker is
+ * the trace's note of something that happened at such a position, such as a command.
+ */
+
 import { listSummaryMarkers } from '#runtime/inspection/pictures/timeline-diagram'
 import { collectCommandFailures, formatFailedCommand } from '#runtime/inspection/trace/command-failures'
 import type { ClusterTrace, TimelineMarker } from '#runtime/inspection/trace/trace'
@@ -82,6 +89,7 @@ function listCalls(trace: ClusterTrace, script: readonly ScriptStep[]): Entry[] 
     const marked = call.kind === 'fault' ? ownFaults[0] : [...others].find(isWithinCall)
     for (const entry of [marked, ...ownFaults]) if (entry !== undefined) others.delete(entry)
     // Several steps have the same time, and a call must not appear to come after its successor.
+    // This is the first step at the call's start time or, if no step has that time, the last one before it.
     const firstStepAtStart = Math.min(trace.findStepAt(call.startMs - 1e-6) + 1, trace.findStepAt(call.startMs))
     const step = Math.max(previousStep, marked?.step ?? firstStepAtStart)
     previousStep = Math.max(step, ...ownFaultSteps)

@@ -1,3 +1,9 @@
+/**
+ * The numbered list in the inspector's Steps pane, whose entries come from entries.ts. A click on an entry moves to its
+ * `step`, which is a position in the recorded run, and suggests an actor for the Details pane. The current entry can be
+ * unfolded to list the changes up to the next one.
+ */
+
 import { useMemo, useState } from 'preact/hooks'
 import { formatRoundedDuration } from '#actor-model/options/duration'
 import { listChanges } from '#runtime/inspection/changes/changes'

@@ -1,3 +1,9 @@
+/**
+ * The inspector's buttons and keyboard shortcuts for moving through a recorded run. They move either by message, which
+ * is each step of the simulation, or by change, which skips to the next API write, command, fault or the like. For a
+ * live cluster, they also set the speed of its clock.
+ */
+
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { listChanges } from '#runtime/inspection/changes/changes'
@@ -42,6 +48,7 @@ function usePosition(props: PanelProps) {
     const clamped = Math.max(0, Math.min(toPosition(last), target))
     seek(stops?.[clamped]?.step ?? clamped, stops?.[clamped]?.change)
   }
+  // From between two stops, this goes to the earlier of them, which is `position` itself.
   const stepBack = () => moveTo((stops?.[position]?.step ?? step) < step ? position : position - 1)
   const stepForward = () => moveTo(position + 1)
   return { last, unit, position, toPosition, seek, stepBack, stepForward }

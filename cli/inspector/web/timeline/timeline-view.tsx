@@ -1,3 +1,8 @@
+/**
+ * The inspector's timelines, in which each lane shows the states of a component or an object over time. `TimelineView`
+ * draws a given diagram. `Scrubber` draws the lanes of the whole run, with the cursor that selects the current step.
+ */
+
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { createTimelineScale, renderPlotSvg, renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'

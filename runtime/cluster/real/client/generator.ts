@@ -1,4 +1,10 @@
-/** Follows one run of the client script, and counts its requests as the `traffic` actor does. */
+/**
+ * Sends the requests of `cluster.traffic` and `cluster.request` on a real cluster. `TrafficGenerator` starts the shell
+ * script of script.ts in a client pod, with `kubectl exec`. It reads the lines that the script prints for each request,
+ * and keeps the same counters as the `traffic` actor of a simulated cluster.
+ *
+ * If the client pod itself is too slow or falls silent, the test is inconclusive.
+ */
 
 import { formatElapsedTime } from '#actor-model/options/duration'
 import { decodeBase64 } from '#base/encoding/base64'
@@ -115,6 +121,7 @@ export class TrafficGenerator {
       return
     }
     const received = toRequestResult(this.plan.payload, line, decodeBase64(request.base64).bytes)
+    // The result may contain the real name of the namespace, which the test knows by an alias.
     const result: typeof received = JSON.parse(
       this.session.use((connection) => connection.restoreNamespace(JSON.stringify(received))),
     )

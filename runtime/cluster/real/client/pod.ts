@@ -1,4 +1,9 @@
-/** The hidden pod from which a test's requests are sent, and the objects to which it is not hidden. */
+/**
+ * The pod from which a test on a real cluster sends its HTTP requests. The test's queries do not show this pod, but
+ * Kubernetes treats it like any other. `describeInterference` finds the objects for which that matters, such as a
+ * ResourceQuota that would count it.
+ */
+
 import type { NetworkPolicyPeer, NetworkPolicySpec } from 'kubernetes-types/networking/v1.js'
 import type { ResourceQuota } from '#api/quota/usage'
 import { matchesLabelSelector } from '#api/selectors/selector'

@@ -1,4 +1,8 @@
-/** Lists the rows of a sequence of changes. Each rule has its own file in this folder. */
+/**
+ * Assembles the rows of the sequence diagram that shows the changes of a recorded run, such as API writes, commands and
+ * faults. Start with `listChangeRows`: it lists the events (events.ts), chooses those to draw (selection.ts), merges
+ * similar ones (groups.ts), and turns each group into a row (arrows.ts).
+ */
 
 import type { Node } from '#protocol/objects'
 import { isReady } from '#runtime/cluster-state/queries/views'
@@ -107,6 +111,7 @@ export function listChangeRows(
   const elections = key === undefined ? [...listRaftRows(trace), ...leaseRows].filter(isShown) : []
   const getLane = createLaneResolver(listReplicated([...actors, ...elections.map(({ from }) => from)]))
   const events = countRetries(listMatchingEvents(trace, key, filter).filter(({ step }) => step >= firstStep))
+  // A run that only creates objects gets the textbook diagram, which also shows etcd and the watch events.
   const isClassic = actors.length === 0 && isOnlyCreation(events)
   const isNoted = createNoteMatcher(trace)
   const isRequested = (event: SequenceEvent): boolean => {

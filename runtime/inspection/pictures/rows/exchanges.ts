@@ -1,4 +1,7 @@
-/** The rows of a sequence diagram in which the host matters: elections, and the hops of a request to a Service. */
+/**
+ * The rows of a sequence diagram that must say on which host each component runs: the Raft elections of etcd, the
+ * takeover of a leader's Lease, and the hops of a request to a Service. Their lanes have names such as `etcd/cp-2`.
+ */
 
 import { formatSeconds } from '#actor-model/options/duration'
 import type { leaderElectorMachine } from '#client/leader-election/leader-elector'
@@ -53,7 +56,7 @@ export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
   const toLeaderRow = (step: number, label: string) =>
     toArrow(trace, step, label, `from the leader of ${getTerm(step)}`)
   const rows: SequenceMessage[] = []
-  /** By member, the step of the latest message from a leader. */
+  /** By member, the step of the latest message from a leader, or -1 if it has since seen a vote or changed its role. */
   const contacts = new Map<number, number>()
   let hasLostQuorum = false
   for (const step of listSteps(trace, 'etcd')) {

@@ -1,4 +1,8 @@
-/** Gives generated pods short names, such as `web-B2`. No real name has the capital letter, which is the template's. */
+/**
+ * Replaces the generated names of pods in diagrams by short ones. For example, `web-7d9c-x2v4q` becomes `web-B2`, which
+ * is the second pod of web's second pod template. Their ReplicaSet becomes `web-B`. A real name has no capital letter,
+ * so the two cannot be confused.
+ */
 
 import { groupToMap } from '#actor-model/base/collections'
 import type { Pod } from '#protocol/objects'

@@ -1,4 +1,12 @@
-/** Finds the rows that repeat earlier ones, either exactly or as rounds that interleave. */
+/**
+ * Finds the rows of a sequence diagram that repeat earlier ones, so that folds.ts can replace them by a fold, which is
+ * one row such as "Steps 4–9 again". Start with `RepetitionFinder.find`.
+ *
+ * An exact repetition has the same rows in the same order, although names may differ, as for the next pod of a rollout.
+ * Similar rows only have to resemble some earlier row each, as when the rows of several pods interleave. A banner is a
+ * row across all lanes, and is never folded.
+ */
+
 import { deepEqual } from '#base/collections/equality'
 import { isBanner } from '#runtime/diagrams/sequence'
 import { WORD } from './names.ts'

@@ -1,4 +1,10 @@
-/** The rows of the Map: one for each host that the trace ever has, except that autoscaled nodes take turns. */
+/**
+ * Renders the hosts on the Map, which is the inspector's picture of the cluster at the current step. Each host has a
+ * row with its processes and pods, even while it does not exist, except that a new autoscaled node takes the row of one
+ * that has gone. plan.ts assigns the rows. Plumbing means the supporting processes and system pods that are hidden by
+ * default.
+ */
+
 import type { ComponentChildren } from 'preact'
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { groupBy } from '#actor-model/base/collections'

@@ -1,4 +1,9 @@
-/** What each row of the Map needs room for at any time of a trace, so that no box moves with the cursor. */
+/**
+ * Plans the rows of the Map, which is the inspector's picture of the hosts with their processes and pods. Each row
+ * reserves room for the most that it shows at any time of the recorded run, so that no box moves when the user moves
+ * through time. Plumbing means the supporting processes and system pods that are hidden by default. Start with
+ * `planMap`.
+ */
 
 import { groupBy } from '#actor-model/base/collections'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
