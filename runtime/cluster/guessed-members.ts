@@ -1,4 +1,9 @@
-/** What to write in place of the members that `Cluster` does not have: old spellings, and natural guesses. */
+/**
+ * The advice for a test that uses a member which `Cluster` does not have, such as an old spelling or a natural guess.
+ * For example, `cluster.sleep` is answered with "To let time pass, write cluster.run('30s')". Such a piece of advice is
+ * called a cure.
+ */
+
 import type { MemberCures } from '#actor-model/options/members'
 
 const PLURAL_KINDS = [

@@ -1,4 +1,8 @@
-/** Records the assumptions of faults to which a real component reacts differently. */
+/**
+ * Records an assumption when a fault reaches behaviour that the simulator does not model, so that the report can say
+ * that a real cluster may react differently. There are three cases: a controller that would detect its stale cache, a
+ * leader that would hand over at a graceful shutdown, and a container whose writes to a full disk are not simulated.
+ */
 
 import { type Address, getAddressHost } from '#actor-model/contract'
 import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'

@@ -2,9 +2,9 @@
  * Chooses how long a test waits for the timers of an operator, and when it restarts the operator instead, which forces
  * a reconcile. The operator is a real process, so all times are real, in milliseconds.
  *
- * The first run waits the full `--requeue-time`, and measures the operator's pauses. Later runs are shortened: if the
- * longest pause was 200 ms, a run with faults waits 300 ms after each step. A slow retry is one that follows a failed
- * request later than the test usually waits.
+ * The first run waits the full `--requeue-time`, and measures the operator's pauses. The runs with faults wait less: if
+ * the longest pause was 200 ms, they wait 300 ms after each step of the scenario. A slow retry is one that follows a
+ * failed request later than the test usually waits.
  */
 import type { DiagnosticInput, WarningInput } from '#runtime/testing/engine/verdict'
 import { DEFAULT_REQUEUE_TIME_MS, type OperatorSettings } from './options.ts'

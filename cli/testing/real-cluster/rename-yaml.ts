@@ -1,7 +1,7 @@
 /**
  * Renames the namespace in the YAML or JSON text that a test sends to a real cluster. The test calls its namespace by
- * an alias, usually `default`, and the real name is random. So `namespace: default` becomes, for example, `namespace:
- * "orrery-3f9a01c2de"`. rename.ts decides which strings change, and this file edits them in the text.
+ * an alias, usually `default`, and the real name is random. So `namespace: default` becomes, for example,
+ * `namespace: "orrery-3f9a01c2de"`. rename.ts decides which strings change, and this file edits them in the text.
  */
 import { type Document, isAlias, isMap, isScalar, isSeq } from 'yaml'
 import { tryCall } from '#actor-model/base/try-call'

@@ -1,7 +1,8 @@
 /**
  * Finds the fields that a failed condition reads from an API object or from an actor's context, so that the report can
- * show them. The condition gets a proxy in place of the data. For example, one that tests `configMap.data.mode ===
- * 'safe'` is reported with `data.mode = "fast"`. A string that may be a credential is not shown.
+ * show them. The condition gets a proxy in place of the data. For example, one that tests
+ * `configMap.data.mode === 'safe'` is reported with `data.mode = "fast"`. A string that may be a credential is not
+ * shown.
  */
 import { isBuiltInGroup } from '#api/versions/other-releases'
 import { hasCredentials, isCredentialName, USER_MAP_FIELDS } from '#base/credentials'

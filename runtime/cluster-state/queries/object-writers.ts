@@ -3,7 +3,7 @@
  * lacks. For example, a chart's hook runs a certificate generator, and a Deployment mounts the resulting Secret. The
  * simulator does not run that image, so the Secret would never appear.
  *
- * This file has the separate tests of the evidence: which workloads can start without the object, whether RBAC lets
+ * The functions here each weigh one piece of evidence: which workloads can start without the object, whether RBAC lets
  * them create it, whether their settings name it, and whether unknown code has run in them.
  */
 import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'

@@ -1,4 +1,8 @@
-/** The actor logic with which a user's machine calls the client of `reconcile`. */
+/**
+ * `fromClient`, with which a user's XState machine calls the Kubernetes API from a synchronous function. A response
+ * takes simulated time, so the function is run again from its start after each response. Its earlier requests get their
+ * recorded responses at once, and the first new one throws `SUSPENDED` and is then sent: see `advance`.
+ */
 
 import type { AnyActorScope, EventObject, Snapshot } from 'xstate'
 import {

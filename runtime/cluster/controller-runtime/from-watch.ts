@@ -1,4 +1,9 @@
-/** The actor logic with which a user's machine watches a resource. Its child is the reflector of the built-in components. */
+/**
+ * `fromWatch`, with which a user's XState machine lists and watches a resource. It spawns a reflector, which is the
+ * actor that also fills the caches of the built-in components, and turns that child's `cache.changed` events into
+ * snapshots.
+ */
+
 import * as v from 'valibot'
 import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
 import { getErrorMessage } from '#actor-model/base/error-message'

@@ -1,4 +1,7 @@
-/** Sends the requests of one Helm command, as Helm's `kube.Client` does. Each is retried under generated faults. */
+/**
+ * Sends the API requests of one simulated Helm command, as Helm's `kube.Client` does. A request is retried if it fails
+ * because of a fault that a fault search has injected.
+ */
 
 import { getStorageResourceInfo } from '#api/conversion/index'
 import { createJsonMergePatch } from '#api/patch/merge'

@@ -1,4 +1,8 @@
-/** Keeps the credentials among a chart's values out of a command line. */
+/**
+ * Hides the credentials in a Helm command line, such as the value in `--set db.password=hunter2`, before a report shows
+ * that line. Start with `redactHelmLine`.
+ */
+
 import { joinShellWords } from '#base/encoding/shell-words'
 import { type Assignment, isCredential, listEmbeddedCredentials } from '#runtime/inspection/redaction/credential-values'
 import { REDACTED } from '#runtime/inspection/redaction/redact'

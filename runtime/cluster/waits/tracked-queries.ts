@@ -1,4 +1,8 @@
-/** The queries of a `Cluster`. Unlike those of its `reader`, they tell the running test what they have read. */
+/**
+ * Implements the queries of a `Cluster`, such as `cluster.get` and `cluster.exists`. Unlike those of the cluster's
+ * `reader`, they tell the running test what they have read. The test can then show those values in a failure, and
+ * notice a misspelled name that never matches an object.
+ */
 
 import type { Observable } from 'rxjs'
 import type { ResourceInfo } from '#api/schema/schema'

@@ -1,4 +1,8 @@
-/** Lays out a statechart for a panel of a given size. */
+/**
+ * Lays out a statechart for a panel of the inspector, so that its text stays legible. `chooseChartForm` decides how
+ * much detail fits, and `layoutChartForm` tries several styles of layout for that form. The focus is the compound state
+ * whose inside is shown, and a main flow is the short picture that a machine's `meta.slide` selects.
+ */
 
 import { DiagramOptionsError } from '../errors.ts'
 import { readSvgSize, type Size } from '../svg.ts'

@@ -1,7 +1,7 @@
 /**
  * Rewrites the guards in a picture of a statechart, so that a reader can tell which branch is taken. XState takes the
- * first branch whose guard holds, but arrows have no order, so guards are numbered where that matters, as in `1st:
- * isFraud`. A decision is the list of transitions that one state has for one event. Start with `orderGuards`.
+ * first branch whose guard holds, but arrows have no order, so guards are numbered where that matters, as in
+ * `1st: isFraud`. A decision is the list of transitions that one state has for one event. Start with `orderGuards`.
  */
 import { groupBy } from '#actor-model/base/collections'
 import type { Statechart, StatechartTransition } from './model.ts'

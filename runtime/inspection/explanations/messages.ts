@@ -1,7 +1,7 @@
 /**
  * Lists the messages between actors that have led to an object's last change, such as watch events, API requests and
- * timers. Where an explanation names only the changes, this follows each step of the trace, which is the record of the
- * run, back to the step that caused it.
+ * timers. An explanation names only the changes, whereas this file follows each step of the trace, which is the record
+ * of the run, back to the step that caused it.
  */
 
 import { findOrigin, listChanges } from '../changes/changes.ts'

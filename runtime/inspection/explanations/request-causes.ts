@@ -1,4 +1,8 @@
-/** Finds what was wrong with the pod, node or Service at which a request ended. */
+/**
+ * Explains a failed HTTP request from the record of a run, by what was wrong with the pod, node or Service at which the
+ * request ended. For example, the pod's container had been killed, or the Service had lost its last endpoint. Start
+ * with `findRequestCause`. A `History` is the list of changes that have led to the problem, with notes.
+ */
 
 import type { RequestFailure } from '#machines/container/network/types'
 import { type ApiObject, isTerminating, type Node, type Pod, type Service } from '#protocol/objects'

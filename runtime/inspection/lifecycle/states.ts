@@ -1,4 +1,9 @@
-/** Names the state that an API object is in. See docs/reference/lifecycle-rules.md. */
+/**
+ * Names the state that an API object is in, such as `Unschedulable` for a pod or `RollingOut` for a Deployment, so that
+ * its history can be compared with a lifecycle, which is a state machine of the allowed changes. An object can have
+ * several names, from specific to coarse, and a machine may use any of them. Start with `getStateNames`. See
+ * docs/reference/lifecycle-rules.md.
+ */
 
 import { UsageError } from '#actor-model/options/usage-error'
 import type {

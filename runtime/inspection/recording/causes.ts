@@ -1,8 +1,11 @@
 /**
- * Makes the causes of steps follow the data.
+ * Finds the cause of each step while a run is traced, so that `cluster.why` can follow a chain of causes. A step is one
+ * message handled by one actor.
  *
- * The runtime's cause of a message is the step or operation that sent it. An object carries its own cause, which is the
- * write of its resourceVersion, and a response that of its request. Machines declare the rest; see `declareCauses`.
+ * The step that sent the message is often the wrong answer. For example, one watch event can carry several writes, and
+ * a timer only wakes a controller for work that was queued earlier. So the cause follows the data instead: that of an
+ * object is the write of its resourceVersion, and that of a response is its request. Machines declare the other causes;
+ * see `declareCauses`. Start with `addDelivery`.
  */
 
 import { type Address, type Effect, getAddressHost } from '#actor-model/contract'

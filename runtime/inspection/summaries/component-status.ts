@@ -1,4 +1,8 @@
-/** The state and health of a component at an instant, which the Map, the lanes and exported pictures all show. */
+/**
+ * Derives the state and the health of a component, such as `etcd/cp-1`, at one step of a recorded run, for the
+ * inspector and for pictures. For example, an etcd follower is on `standby`, and an API server that cannot reach etcd
+ * is `degraded`. Start with `getComponentStatus`. `getLeadership` says which replica leads.
+ */
 
 import { isWithinState } from '#runtime/diagrams/statechart/model'
 import { listEtcdVoters } from '../trace/etcd-voters.ts'

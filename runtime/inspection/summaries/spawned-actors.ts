@@ -1,4 +1,11 @@
-/** What a report says about the user's spawned actors. Each line is a recorded fact, which need not be a cause. */
+/**
+ * What a failure's report says about the XState machines that the user has started with `cluster.spawn`, such as that
+ * one has restarted, or that its watch has never seen an object. Each line is a recorded fact, which need not be a
+ * cause. Start with `describeSpawnedActors`.
+ *
+ * A root is the address of such a machine, as opposed to those of its children. A note is a record that the simulation
+ * keeps for reports.
+ */
 
 import { getErrorMessage } from '#actor-model/base/error-message'
 import type { Address, Effect, NoteSeries } from '#actor-model/contract'

@@ -1,4 +1,8 @@
-/** Which hosts, links and processes a fault takes out of service. */
+/**
+ * Interprets the operations of a recorded run, which are the things done to the simulation from outside, as the starts
+ * and ends of outages. For example, `powerOff` starts an outage of the kind `power`, and `powerOn` ends it. Start with
+ * `toOutage`.
+ */
 
 import { getAddressHost } from '#actor-model/contract'
 import type { CloudCommand } from '#machines/cloud/provider/messages'

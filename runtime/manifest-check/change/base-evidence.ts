@@ -1,6 +1,11 @@
 /**
- * The base version is assumed to run in the user's cluster. The objects, keys and node labels that it refers to but
- * does not define must therefore exist there, and both versions get placeholders for them.
+ * Decides what the manifest check assumes to exist outside the manifests. The base is the version before the change,
+ * and `target` or the input is the version after it.
+ *
+ * The base is assumed to run in the user's cluster. The objects, keys and node labels that it refers to but does not
+ * define must therefore exist there, and both versions get placeholders for them. For example, a Secret that both
+ * versions mount gets a placeholder, whereas one that only the new version mounts is usually left missing. Start with
+ * `planPlaceholders`.
  */
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'

@@ -1,4 +1,8 @@
-/** Compares what each container receives in the base and in the input. */
+/**
+ * Compares the settings of each container, such as its variables, arguments and files, between the base and the input
+ * of the manifest check, which are the versions before and after a change. `listLostSettings` finds a variable that the
+ * change removes, for example, and `listEmptiedMounts` finds a path that no longer leads to its data.
+ */
 
 import { distance } from 'fastest-levenshtein'
 import { type FieldChange, listFieldChanges } from '#base/collections/field-changes'
@@ -36,6 +40,7 @@ export function pairContainers(deployed: DeployedApplication<ClusterView>): Cont
   const old = new Set(listContainerSettings(deployed.change.base))
   const current = new Set(listContainerSettings(deployed))
   const getNamespacedName = ({ workload: { metadata } }: ContainerSettings) => `${metadata.namespace}/${metadata.name}`
+  // These are tried in order, so a looser match only pairs the containers that the stricter ones have left over.
   const identities: ((each: ContainerSettings) => string)[] = [
     (each) => `${getId(each.workload)} ${each.container.name}`,
     (each) => `${getNamespacedName(each)} ${each.container.name}`,

@@ -73,7 +73,8 @@ const listUnexpectedDisturbances = ({ disturbances }: WorkloadHistory): Disturba
 function listStuckWorkloads(observation: Observation): Harm[] {
   const { affected, before, histories } = observation
   const all = listFacts(observation, 'stuck')
-  // A control run repeats the steps without the disruption. What is stuck even there is reported only for that run.
+  // A control run lets the same time pass without the disruption. A workload that restarts even there is reported only
+  // for that run.
   const failsAnyway = (id: string) => all.some((each) => each.id === id && each.stage === 'control-run')
   // If a workload outside the experiment was restarted or evicted, that is reported instead of its being stuck.
   const isDisturbed = (id: string) =>

@@ -1,4 +1,8 @@
-/** Helpers for the rules about workloads that are stuck, or whose pods were restarted or evicted. */
+/**
+ * Helpers for the rules of the manifest check about workloads that are stuck, which means that they do not become
+ * ready, stay ready or finish, and about pods that were restarted or evicted. A stage is the part of an experiment in
+ * which a workload got stuck, such as `start` or `rollback`. A shortage is the reason why no node can run a pod.
+ */
 
 import { isTerminating, type Pod } from '#protocol/objects'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'

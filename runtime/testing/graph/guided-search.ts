@@ -7,7 +7,8 @@
  * example, a history has a 404 only as the response to its tenth read of a pod. Trying that response at the first read
  * gives a shorter path to the same transition. `searchPairs` then does the same for pairs of parallel states.
  *
- * - A `ModelNode` is a snapshot together with the event that has led to it. Here, a `step` is the node after a `node`.
+ * - A `ModelNode` is a snapshot together with the event that has led to it. A variable named `step` holds the node that
+ *   follows another.
  * - A `Stimulus` is an event to send, with its time and sender (`delivery`). If the machine was waiting for the event,
  *   `cause` is the key in `node.pending`: `timer:KEY`, `synced:KEY` for a disk, or `channel:NAME` for a request.
  * - A sample is a recorded stimulus that is tried again elsewhere. Its kind says where it fits, and is no Kubernetes
@@ -92,8 +93,8 @@ export class GuidedSearch {
         this.settings.log.limits.add('maxStates')
         continue
       }
-      // An edge's `target` differs from its `step` only if it leads to a node that is known already, which a tree has
-      // not.
+      // An edge's `target` differs from its `step` only if it leads to a node that is known already. A tree has no such
+      // edge.
       for (const step of missing.reverse())
         graph
           .set(step, [])

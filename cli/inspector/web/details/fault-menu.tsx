@@ -1,3 +1,8 @@
+/**
+ * The inspector's Fault button, which injects a fault into a live cluster. Its menu offers the kinds that apply to the
+ * selected node, pod or process. It finds those by each kind's `usage`, which names the arguments as on a command line.
+ */
+
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { FaultMenu } from '#runtime/cluster/control/live-session'
 import { summarizeHosts } from '#runtime/inspection/summaries/hosts'
@@ -91,6 +96,7 @@ function Menu({ onClose, ...props }: Props & { onClose: () => void }) {
   }
   const choose = (kind: FaultKind) => {
     const target = findTarget(props, kind)
+    // In `usage`, a required argument is in angle brackets. This looks for one after the first argument.
     const needsMoreArguments = / .*</.test(kind.usage)
     setText(target ? `${target} ` : '')
     if (target && query === undefined && !needsMoreArguments) inject(kind, target)

@@ -1,3 +1,8 @@
+/**
+ * The sentences below a statechart in the inspector that say what an actor is waiting for: the events, timers and
+ * conditions that can end each active state.
+ */
+
 import { groupBy, groupToMap } from '#actor-model/base/collections'
 import { findStateExits, isUnguarded } from '#runtime/diagrams/statechart/exits'
 import { formatTransitionLabel, type Statechart, type StatechartTransition } from '#runtime/diagrams/statechart/model'

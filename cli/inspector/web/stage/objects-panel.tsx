@@ -1,3 +1,8 @@
+/**
+ * The inspector's browser of API objects. It shows the objects as they were at the current step of the recorded run,
+ * and each revision of the selected one as a diff or as YAML.
+ */
+
 import { useMemo, useState } from 'preact/hooks'
 import { stringify } from 'yaml'
 import { formatSimulatedTime } from '#actor-model/options/duration'

@@ -1,3 +1,9 @@
+/**
+ * Shows the failure of a run in the inspector's Steps pane. The failure arrives as the text that the terminal prints,
+ * and `readFailure` splits that into paragraphs by their labels. The obstacles, such as `Blocked by`, go to Why, which
+ * is the panel that explains the causes.
+ */
+
 import type { TestLine } from '../../../testing/runs/types.ts'
 import type { FrameProps } from '../frame.tsx'
 import { getModelContext } from '../model-state.ts'

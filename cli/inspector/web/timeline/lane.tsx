@@ -1,3 +1,8 @@
+/**
+ * One lane of the inspector's timeline: the name of a component or an object, and a coloured segment for each period
+ * that it has spent in one state.
+ */
+
 import { useState } from 'preact/hooks'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { measureText } from '#runtime/diagrams/text'

@@ -5,7 +5,7 @@
  *   changing one takes a round trip to its thread.
  *
  * For example, appending to `/app/data.json` first copies that file from the image to the stored layer. Start with
- * `locate`, which resolves a path. An input is a message with which the simulation wakes the program.
+ * `locate`, which resolves a path.
  */
 import { posix } from 'node:path'
 import type { ProgramFileChange, ProgramFileStatus } from '#protocol/program'
@@ -50,7 +50,10 @@ const NEEDS_RESOLVING = /^[^/]|\/\.{0,2}(?:\/|$)/
 
 /** What this process has removed, which hides the image's entry. */
 const removedPaths = new Set<string>()
-/** Others change files only between inputs, so lookups are cached for one input. */
+/**
+ * Other processes change files only between inputs, which are the messages with which the simulation wakes the program.
+ * So lookups are cached for one input.
+ */
 const locations = new Map<string, Location>()
 let cachedInput = 0
 

@@ -12,8 +12,8 @@
  * Both return the next snapshot and the effects. Meanwhile, XState calls back the methods from `execute` on, through
  * the scope that `createActorScope` builds.
  *
- * `delivery` is no constant: it always has the time, the sender and the seed of the step in progress. A note is an
- * effect that only records a fact for tests and reports, under a topic and a key.
+ * The imported `delivery` changes with each step: it has the time, the sender and the seed of the step in progress. A
+ * note is an effect that only records a fact for tests and reports, under a topic and a key.
  */
 
 import type {
@@ -278,8 +278,9 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
       },
     })
     if (isThenable(exec?.(args, params))) this.effects.push(noteAssumption('async-action', this.identity.root, type))
-    // `exploreStateSpace` tries only one time, so it cannot pass if an actor depends on the clock. An action that
-    // cannot send, such as one that logs, affects nothing, so its reads of the clock are dropped from `reads`.
+    // `exploreStateSpace` tries only one value of the clock, so it cannot pass if an actor depends on the clock. An
+    // action that cannot send, such as one that logs, affects nothing, so its reads of the clock are dropped from
+    // `reads`.
     const maySend = takesActor || this.effects.length > effectCount
     if (!maySend) reads.push(...reads.splice(readCount).filter((name) => !isClock(name)))
   }

@@ -1,4 +1,8 @@
-/** Draws requests over the network. Continuous traffic would bury the changes, so it is summarized. */
+/**
+ * The rows of a sequence diagram for requests over the network. Continuous traffic would bury the changes, so it is
+ * summarized as periods, such as "requests to web fail" with "12 of 40 in the next 20s". Start with `listNetworkRows`.
+ */
+
 import { groupBy } from '#actor-model/base/collections'
 import { findOrigin, listChanges } from '../../changes/changes.ts'
 import { isInRange, type RunFilter } from '../../changes/run-filter.ts'

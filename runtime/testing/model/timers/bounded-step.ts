@@ -5,7 +5,7 @@
  * only after a minute.
  *
  * A path overruns a timer if that timer fires before the path has taken the step that it had planned. This class serves
- * the steps that no fault search has disturbed, and disturbed-step.ts serves the others.
+ * the steps that no fault of a fault search has disturbed, and disturbed-step.ts serves the others.
  */
 
 import type { RunEndedError } from '../../engine/errors.ts'

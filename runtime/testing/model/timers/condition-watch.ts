@@ -1,7 +1,7 @@
 /**
- * Records when the condition of one state becomes true and false during a step of a model-based test. `TimedStep`
- * compares those times with the delays of the model's `after` transitions. The watch also keeps what the condition read
- * at those moments, for the report of a state that has ended too early or begun too late.
+ * Records when the condition of one state becomes true and false during a step of a model-based test. `TimedStep` and
+ * its subclasses compare those times with the delays of the model's `after` transitions. The watch also keeps what the
+ * condition read at those moments, for the report of a state that has ended too early or begun too late.
  */
 
 import { formatSimulatedTime } from '#actor-model/options/duration'

@@ -1,7 +1,7 @@
 /**
- * Tests what the `after` transitions of a model-based test claim against the simulated clock. For example, `active: {
- * after: { 30000: 'expired' } }` claims that the condition of `active` holds for about 30 seconds, and that the
- * condition of `expired` then becomes true. See docs/reference/models.md#timers.
+ * Tests what the `after` transitions of a model-based test claim against the simulated clock. For example,
+ * `active: { after: { 30000: 'expired' } }` claims that the condition of `active` holds for about 30 seconds, and that
+ * the condition of `expired` then becomes true. See docs/reference/models.md#timers.
  *
  * - A timer's lower and upper bound are the earliest and the latest time at which it may fire. They allow for a
  *   tolerance, and for not knowing exactly when the system entered the state.

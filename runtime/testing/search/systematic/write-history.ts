@@ -1,7 +1,8 @@
 /**
  * Answers questions about the API writes of one run in a systematic fault search, to find the write that caused a
  * failure. For example, if a field ends up different from the run without faults, `findHarmfulWrite` returns the write
- * that last changed it, provided that it came after the fault. `format` lists the writes around both for the report.
+ * that last changed it, provided that it came after the fault. `format` lists the writes around the fault and around
+ * that write, for the report.
  *
  * An object is named as `Kind/namespace/name`, with `*` for the random part of a generated name.
  */
