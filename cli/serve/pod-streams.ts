@@ -39,15 +39,20 @@ export class PodStreamHandlers {
     )
   }
 
-  /** Delays the handshake, so that a rejection is an HTTP error. A node's error arrives on the error stream. */
+  /**
+   * Delays the handshake, so that a rejection by the API server is an HTTP error. A node's error, which has the code
+   * 500, arrives on the error stream instead.
+   */
   private execWithoutStdin(route: RoutedApiRequest, upgrade: HttpUpgradeRequest): void {
     let handshake: Promise<ExecConnection> | undefined
     const acceptUpgrade = () => {
-      this.gateway.markEstablished(number)
+      // A command may run for long, so from now on the call does not count as a request that awaits its response.
+      this.gateway.markEstablished(callNumber)
       handshake ??= acceptExecConnection(upgrade, route.request.body as PodExecOptions)
       return handshake
     }
-    const number = this.gateway.call(route.request, (event) => {
+    // The response arrives in a later step of the simulation, when `callNumber` and `cancelTimeout` are set.
+    const callNumber = this.gateway.call(route.request, (event) => {
       cancelTimeout()
       const response = event as ApiResponse
       if (event.type !== 'api.response') upgrade.socket.destroy()
@@ -62,7 +67,7 @@ export class PodStreamHandlers {
           .catch(this.api.logError)
     })
     const cancelTimeout = this.live.setSimulatedTimeout(STREAM_ACCEPT_DELAY_MS, acceptUpgrade)
-    upgrade.socket.once('close', () => this.gateway.closeChannel(number))
+    upgrade.socket.once('close', () => this.gateway.closeChannel(callNumber))
   }
 
   /** Streams new output of the container's main process. With stdin, also forwards input to its shell. */

@@ -34,12 +34,17 @@ import { withoutFailureReports } from './matchers.ts'
  */
 export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options, timeout) =>
   test(scenario.name, { timeout }, ({ task }) => {
+    // A recording finds its test by name, and vitest allows several cases with one name.
     const name = toUniqueName(scenario.name, countEarlierWithSameName(task))
     return assertScenario({ ...scenario, name, file: task.file.filepath }, options)
   }),
 )
 
-/** Runs a scenario. @throws {Error} With the failure report, unless it passes. */
+/**
+ * Runs a scenario. Meanwhile, the matchers write no failure reports, because the scenario writes its own.
+ *
+ * @throws {Error} With the failure report, unless the scenario passes.
+ */
 export const assertScenario = (scenario: LoadedScenario, options: ScenarioTestOptions): Promise<void> =>
   withFilteredErrors(() => runScenarioTest(scenario, options, withoutFailureReports))
 

@@ -39,10 +39,14 @@ export function renameInText(text: string, { namespace, alias }: NamespaceNames)
   return text.includes(alias) ? text.replace(matchReferences(alias), namespace) : text
 }
 
-/** Returns `web` for each `web.default` that is left in the strings of a renamed value, also in base64. */
+/**
+ * Returns `web` for each `web.default` that is left in the strings of a renamed value, also in base64. connect.ts
+ * refuses such a text if the test has a Service of that name.
+ */
 export function listAmbiguousHosts(value: unknown, alias: string): string[] {
   if (typeof value !== 'string') return Object.values(value ?? {}).flatMap((each) => listAmbiguousHosts(each, alias))
   const host = new RegExp(String.raw`(?<![\w/-])[a-z][a-z\d-]*(?=\.${toHostSuffix(alias)}(?![\w.-]))`, 'g')
+  // Any run of base64's characters may be encoded text. A longer run than 4,000 characters is decoded in pieces.
   const encoded = value.match(/[A-Za-z\d+/]{12,4000}/g) ?? []
   const decoded = encoded.map((word) => Buffer.from(word, 'base64').toString())
   // In JSON, the letter of an escaped line break would become a part of the name.
@@ -103,7 +107,8 @@ function mapBase64(encoded: string, change: (text: string) => string): string {
 /** Restores the alias in output or JSON from the cluster, including the base64 of Secrets. */
 export function restoreNamespace(text: string, names: NamespaceNames): string {
   const restore = (part: string): string => part.replaceAll(names.namespace, names.alias)
-  // A word next to a dot may be a part of a token, whose signature must stay valid. No Secret exceeds the length.
+  // A word next to a dot may be a part of a token, whose signature must stay valid. A Secret holds at most 1 MiB, which
+  // is less than 1,500,000 characters in base64.
   return restore(text).replace(/(?<![\w+/.-])[A-Za-z\d+/]{20,1500000}={0,2}(?![\w+/.=-])/g, (word) =>
     mapBase64(word, restore),
   )

@@ -5,6 +5,13 @@
  * A condition is a function such as that of an `eventually`, and each of its evaluations runs inside
  * `withReadListener`. The script is the rest of the test function, and has the listener from `addScriptListener`. A
  * query or an actor's handle calls `findListener` to report to the right one.
+ *
+ * One read can be reported in several ways, because each serves another purpose. For example, `getSnapshot` of an
+ * actor's handle calls these in order:
+ * - `reportRead`, so that the engine can warn of a condition that reads no cluster, or the wrong one;
+ * - `reportOtherRead`, with the line that a failure shows for the read;
+ * - the listener's `onActorRead`, with the actor that a failure is then about;
+ * - `reportActorRead`, so that the condition is evaluated again when that actor's snapshot changes.
  */
 
 import { UsageError } from '#actor-model/options/usage-error'
@@ -15,29 +22,36 @@ import type { BlindSpots } from './blind-spots.ts'
 
 /** Higher layers extend this with the kinds of reads that they report. */
 export interface ReadListener {
-  /** The present state of an actor system was read. */
+  /** The present state of an actor system was read. `reportRead` calls this. */
   onSystemRead?(system: object): void
-  /** The last `onOtherRead` was about the actor at this address. */
+  /**
+   * Names the actor that was read. A handle calls this itself, just after it has described the read to `onOtherRead`.
+   */
   onActorRead?(address: string): void
-  /** Collects what a condition reads from actors. */
+  /** Collects the values whose change makes the condition run again. `reportActorRead` adds them. */
   readonly actorReads?: ActorReads
-  /** Collects what a condition cannot see of those actors. */
+  /**
+   * Collects what a snapshot hides from a condition: that the actor has stopped, or has passed through a state unseen.
+   */
   readonly blindSpots?: BlindSpots | undefined
   /**
-   * Returns what a condition receives in place of an API object or of an actor's context.
+   * Returns what a condition receives in place of an API object or of an actor's context. It is set while a failure is
+   * explained, and returns a proxy that records which fields the condition reads.
    *
    * @param otherReadId For a context, the ID with which the actor was reported to `onOtherRead`.
    */
   readonly replaceData?: (data: object, otherReadId?: string) => object
   /**
-   * Something else was read, such as the counters of some traffic. `describe` returns one line for a report.
+   * Something other than an API object was read, such as an actor's snapshot or the counters of some traffic.
+   * `describe` returns one line for a report.
    *
-   * @param cumulativeSinceMs For a total that can hide a present failure, the simulated time at which its count began.
+   * @param cumulativeSinceMs For a total, such as the number of successful requests, the simulated time at which its
+   *   count began. Old successes can keep a condition on that total true although every request fails now.
    */
   onOtherRead?(id: string, describe: () => string, cumulativeSinceMs?: number): void
 }
 
-/** The listeners are kept by actor system, because the scripts of models may be async, and so may overlap. */
+/** The listeners are kept by actor system, because model-based tests may be async, so that several run at once. */
 const scriptListeners = new WeakMap<object, ReadListener>()
 let scriptPauses = 0
 
@@ -72,7 +86,10 @@ interface Evaluation {
   refusal?: UsageError
 }
 
-/** A new object for each evaluation, by which a view recognizes the evaluation that has made it. */
+/**
+ * The evaluation in progress. Each is a new object, so that a view, such as the result of `cluster.deployment('web')`,
+ * can tell whether this evaluation has made it.
+ */
 let evaluation: Evaluation | undefined
 
 export const getEvaluation = (): typeof evaluation => evaluation
@@ -91,7 +108,13 @@ export function withReadListener<T>(listener: ReadListener, evaluate: () => T): 
   }
 }
 
-/** Runs the engine's own code inside a condition. Its reads would otherwise hide that the condition reads stale data. */
+/**
+ * Runs the simulator's own queries with a listener that ignores them. If they counted as a condition's reads, a
+ * condition that uses only an object that was fetched earlier would escape the warning `constant-condition`.
+ *
+ * `work` is an evaluation of its own, even if the script calls this. So `isEvaluatingCondition` is true meanwhile, and
+ * `work` must not wait.
+ */
 export const withoutReportingReads = <T>(work: () => T): T => withReadListener({}, work)
 
 export const isEvaluatingCondition = (): boolean => evaluation !== undefined
@@ -116,7 +139,10 @@ export function reportRead<System extends object>(system: System): System {
   return system
 }
 
-/** Returns the function with which a new handle finds its system: `system`, or its fork under test. Each call is a read. */
+/**
+ * Returns the function with which a new handle finds its actor system. That is `system`, unless a test is running on a
+ * later fork, which is a copy of it. Each call is a read.
+ */
 export function createSystemResolver(system: ActorSystem): () => ActorSystem {
   const resolve = system.lineage.createResolver()
   return () => reportRead(resolve())

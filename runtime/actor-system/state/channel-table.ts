@@ -1,4 +1,6 @@
-/** An immutable table of an actor's open calls and streams, shared between forks. */
+/**
+ * An immutable table of an actor's open calls and streams. The forks of a simulation, which are its copies, share it.
+ */
 
 import { SortedMap, toSortableKey } from '#actor-model/base/sorted-map'
 import type { Address } from '#actor-model/contract'
@@ -6,6 +8,7 @@ import type { Address } from '#actor-model/contract'
 /** The client side of an open call or stream. */
 export interface OpenChannel {
   readonly channel: string
+  /** A channel that is opened later has a higher number. */
   readonly number: number
   readonly to: Address
   readonly kind: 'call' | 'stream'

@@ -38,7 +38,10 @@ const withCalicoResources = memoizeByIdentity((resources: readonly CustomResourc
   IPAM_BLOCK_RESOURCE,
 ])
 
-/** The custom resources that are stored in etcd without a CRD. */
+/**
+ * The custom resources that the API serves from the start, without a CRD: those of the cluster option `resources`, and
+ * Calico's IPAM blocks.
+ */
 export const listStoredCustomResources = ({
   resources,
   cni,
@@ -63,7 +66,10 @@ export const listClusterControllers = ({
   ...controllers,
 ]
 
-/** Memoized per release and resource list, because recompiling these machines takes longer than creating a cluster. */
+/**
+ * Returns the built-in controllers, of which five must know the kinds that the API serves. It is memoized per release
+ * and resource list, because recompiling their statecharts takes longer than creating a cluster.
+ */
 const getBuiltInControllers = memoize((release: KubernetesVersion) =>
   memoizeByIdentity((resources: readonly CustomResourceOptions[]): readonly ControllerRegistration[] => {
     if (release === DEFAULT_KUBERNETES_VERSION && resources.length === 0) return builtInControllers

@@ -1,7 +1,7 @@
 /**
- * Asks the real Helm what an installation or upgrade consists of. `planRelease` runs the command with
- * `--dry-run=server --output json`, which gives the release with its rendered manifests and hooks. The simulator then
- * applies those itself. `readCrds` gets the files of `crds/` separately.
+ * Asks the real Helm what an installation or upgrade consists of. `planRelease` runs the command with `--dry-run=server
+ * --output json`, which gives the release with its rendered manifests and hooks. The simulator then applies those
+ * itself. `readCrds` gets the files of `crds/` separately. The command's `operand` is the chart.
  */
 
 import { guessPlural } from '#api/meta/plural'
@@ -41,6 +41,7 @@ export function planRelease(session: HelmSession, verb: 'install' | 'upgrade'): 
   const plan: Release = JSON.parse(requireSuccess(output))
   session.planLog = output.stderr
   for (const warning of listChartWarnings(output.stderr)) session.warnings.add(warning)
+  // Errors and reports must hide the passwords and tokens among the release's values.
   session.client.addCredentials([...listCredentials(plan.config), ...listCredentials(plan.chart?.values, 'chart')])
   return plan
 }
@@ -48,7 +49,9 @@ export function planRelease(session: HelmSession, verb: 'install' | 'upgrade'): 
 const servesGatewayApi = ({ cluster }: HelmSession): boolean => cluster.options.ingress
 
 /**
- * A platform that serves the Gateway API has its CRDs. Returns whether any were missing, and now have placeholders.
+ * Creates placeholders for the CRDs of the Gateway API that a chart needs, because a platform that serves that API has
+ * them. A placeholder is an object that the simulator makes up. Returns whether it has created or rewritten any, so an
+ * existing placeholder counts too.
  *
  * @param apis What the chart needs, as `GROUP/VERSION` or `GROUP/VERSION/KIND`.
  */
@@ -86,7 +89,8 @@ export function readCrds(session: HelmSession): ManifestObject[] {
   const { exitCode, stdout } = read(session, ['template', release, operand, ...flags])
   // A chart may refuse to render without a cluster. If it is broken, the dry run says so.
   if (exitCode !== 0) return session.parse(separateDocuments(all))
-  // A file of `crds/` that `helm template` once generated has such comments of its own.
+  // Helm starts each file of its output with `# Source: PATH`. A file of `crds/` may contain such lines itself, if its
+  // author made it with `helm template`. The parts after those lines have other paths, but `all` contains them.
   const isCrdText = (part: string): boolean => CRD_SOURCE.test(part) || all.includes(`# Source: ${part.trim()}`)
   const parts = stdout.split(/^---\n# Source: /m).slice(1)
   return parts.filter(isCrdText).flatMap((part) => session.parse(`# Source: ${part}`))

@@ -2,7 +2,10 @@
  * Extends the default time limits of a test's waits and commands when a fault search has injected a fault, called a
  * generated fault. The script, which is the test function, cannot foresee such a fault, so the fault must not use up
  * the limit. For example, a wait with a default limit lasts until at least five minutes after the fault has ended.
- * Start with `Deadline`. See docs/reference/faults.md#time-limits.
+ * Start with `Deadline`.
+ *
+ * A limit that the test has set is extended only for a wait on a condition, such as `runUntil`, and then counts from
+ * the end of the fault. See docs/reference/faults.md#time-limits.
  */
 
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
@@ -28,12 +31,16 @@ export const mayHaveGeneratedFaults = (system: ActorSystem): boolean =>
   getClusterObservers(system).expectsGeneratedFaults ||
   listScheduledFaults(system).some(({ owner }) => owner === 'generated')
 
-/** Whether the caller is a condition or an observer, as opposed to the script itself. */
+/**
+ * Whether the caller is a condition or an observer, as opposed to the script itself. An observer is a callback that the
+ * clock runs while it advances time, during which `isStepping` is true.
+ */
 export const isObserving = ({ clock }: Clocked): boolean => clock.isStepping || isEvaluatingCondition()
 
 /** Waits for at most `withinMs`, unless the caller is a condition or an observer, which cannot wait. */
 export function advanceForScript(cluster: Clocked, isDone: () => boolean, withinMs: number): void {
-  // A subscriber also runs outside steps: for its first value, and when a call of the script notifies it.
+  // A user's subscriber to an observable cannot wait either, and it also runs while the clock stands still: for its
+  // first value, and when a call of the script notifies it.
   const { isNotifying, isInSubscriber } = cluster.system.observers
   if (isObserving(cluster) || isNotifying || isInSubscriber) return
   cluster.clock.advance(isDone, { withinMs, every: 'step' })

@@ -75,7 +75,10 @@ function assignVersions(trace: ClusterTrace, known?: Map<string, TracedPod[]>): 
   return groupToMap(pods, ({ key }) => key)
 }
 
-/** A restore of etcd can replace a pod by an earlier one of its name, without a deletion. */
+/**
+ * Whether a revision is the first of a pod. A revision without `json` is a deletion. A restore of etcd can replace a
+ * pod by an earlier one of its name, without a deletion.
+ */
 const beginsPod = ({ json, isRestored }: ObjectRevision, previous: ObjectRevision | undefined): boolean =>
   json !== undefined && (previous?.json === undefined || isRestored === true)
 
@@ -90,6 +93,7 @@ function toTracedPod(trace: ClusterTrace, first: ObjectRevision): TracedPod {
   })
   const { step } = firstOwned ?? first
   const workloadKey = findWorkloadKey(trace, key, step)
+  // The first controller is the pod's direct owner, such as a ReplicaSet, which has the template.
   const controllerKey = listControllers(trace, key, step)[0]?.key ?? ''
   const stored = trace.objects.get(controllerKey)?.findLast((each) => each.step <= step && each.json !== undefined)
   const controller = stored && parseRevision(stored)

@@ -1,7 +1,12 @@
 /**
- * The lifecycles of four built-in kinds, as Kubernetes implements them. They allow whatever its own components can
- * store, also under faults. They are specifications for `conformsTo`, and run in no component.
+ * The lifecycles of Pods, Nodes, Jobs and PersistentVolumeClaims, as Kubernetes implements them. They allow whatever
+ * its own components can store, also under faults. They are specifications for `conformsTo`, and run in no component.
+ * states.ts names the state that an object is in.
+ *
+ * `lifecycleMachines` has two more: that of a container, which is only a picture, and that of a Helm release, from
+ * helm-release.ts. A machine's `meta.slide` selects the states and arrows of its short picture.
  */
+
 import { type AnyStateMachine, createMachine } from 'xstate'
 import { helmReleaseLifecycleMachine } from './helm-release.ts'
 

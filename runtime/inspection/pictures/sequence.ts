@@ -1,4 +1,16 @@
-/** Selects the changes or messages of a trace that a sequence diagram shows. */
+/**
+ * Selects the rows and lanes of a sequence diagram from a trace, which is the record of a run. Start with
+ * `selectSequence`. There are two kinds of diagram:
+ * - A diagram of changes, the default for a cluster, has rows for API writes, commands and faults. A `fold` row
+ *   replaces rows that repeat earlier ones, and a `wait` row marks a pause of three seconds or more.
+ * - A diagram of messages has a row for each message between components. A `skip` row marks idle time that the
+ *   simulator has jumped over. The options `messages` and `background` select this kind, and a simulation without
+ *   Kubernetes has no other.
+ *
+ * The result calls its rows `messages` in both kinds. A row's `step` is a position in the trace, and not a step of a
+ * model-based test. A banner is a row across all lanes. That of the kind `note` shows a scenario's note or a model's
+ * step.
+ */
 
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { isBanner, type SequenceDiagram, type SequenceMessage } from '#runtime/diagrams/sequence'
@@ -41,6 +53,7 @@ const MAX_BOOT_TAIL_MS = 1_000
 
 /**
  * @param isOverview Leaves out the boot and the lanes that only listen, and counts the times of changes from the first.
+ *   It may be true only if `isOverviewFilter` is, because an overview does not select by `actors`.
  * @throws {UsageError} When `object` matches no object of the trace, or several.
  * @throws {DiagramOptionsError} When one of `actors` is unknown.
  */
@@ -62,14 +75,14 @@ export function selectSequence(
   const all = showsMessages
     ? matching.flatMap((row, i) => [findSkip(trace, matching[i - 1] ?? row, row) ?? [], row].flat())
     : insertWaits(trace, foldRows(trace, matching))
-  const messages = all.slice(0, filter.limit ?? DEFAULT_LIMIT)
-  const diagram = { ...arrangeLanes(trace, listLanes(messages)), messages, omitted: all.length - messages.length }
+  const shown = all.slice(0, filter.limit ?? DEFAULT_LIMIT)
+  const diagram = { ...arrangeLanes(trace, listLanes(shown)), messages: shown, omitted: all.length - shown.length }
   if (showsMessages) return diagram
-  const originMs = isOverview ? messages[0]?.atMs : undefined
+  const originMs = isOverview ? shown[0]?.atMs : undefined
   return {
     ...diagram,
-    ...nameObjects(trace, messages, diagram.lanes),
-    caption: formatCaption(messages, filter, originMs),
+    ...nameObjects(trace, shown, diagram.lanes),
+    caption: formatCaption(shown, filter, originMs),
     ...(originMs !== undefined && { originMs }),
   }
 }
@@ -127,7 +140,10 @@ function listModelRows({ modelSteps, isCluster }: ClusterTrace, filter: RunFilte
 export const isOverviewFilter = (trace: ClusterTrace, filter: SequenceDiagramFilter): boolean =>
   trace.isCluster && !filter.background && (filter.object ?? filter.actors ?? filter.since) === undefined
 
-/** Returns the first note, before which a scenario only prepares its cluster, unless nothing changes after it. */
+/**
+ * Returns a scenario's first note, at which an overview starts, because what precedes it only prepares the cluster.
+ * Returns undefined if there is no note, or if no change follows it in the filter's range.
+ */
 export function findOpeningNote(trace: ClusterTrace, filter: RunFilter) {
   const toMs = getUntilMs(filter)
   const [note] = listNotes(trace)
@@ -141,11 +157,18 @@ function collectBootSteps(trace: ClusterTrace): Set<number> {
   const endMs = trace.getTimeMs(0) + MAX_BOOT_TAIL_MS
   for (const [id, { atMs, actor, sender, cause }] of trace.steps.entries()) {
     if (atMs > endMs) break
-    if (cause < 0 ? sender >= 0 && sender !== actor : steps.has(cause)) steps.add(id)
+    // A `cause` or a `sender` is -1 if the trace has none. So a message from another actor without a cause was sent
+    // before the trace began.
+    const wasSentBeforeTrace = cause < 0 && sender >= 0 && sender !== actor
+    if (wasSentBeforeTrace || steps.has(cause)) steps.add(id)
   }
   return steps
 }
 
+/**
+ * From a diagram of messages, removes the boot, and what the API server sends to lanes that never send anything. An
+ * overview is of a cluster and has no `background`, so `filter.messages` alone tells the kind of diagram.
+ */
 function selectOverview(trace: ClusterTrace, all: readonly Row[], filter: SequenceDiagramFilter): Row[] {
   // A diagram of changes has left out the start of the nodes already.
   const boot = filter.messages ? collectBootSteps(trace) : undefined

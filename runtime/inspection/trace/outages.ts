@@ -2,6 +2,13 @@
  * Interprets the operations of a recorded run, which are the things done to the simulation from outside, as the starts
  * and ends of outages. For example, `powerOff` starts an outage of the kind `power`, and `powerOn` ends it. Start with
  * `toOutage`.
+ *
+ * The recorder stores the result in a marker, which is the trace's note of something that happened at one step. For the
+ * same marker, `isRepair`, `shrinksPool`, `findAffectedPart` and `findFailedZone` recognize what else an operation
+ * does. The `format…` functions return labels for pictures and reports.
+ *
+ * Some outages come from no operation: ../recording/etcd-markers.ts makes the kind `alarm`, and
+ * ../recording/instance-markers.ts the instances that are `stopped` or `reclaimed`.
  */
 
 import { getAddressHost } from '#actor-model/contract'
@@ -62,11 +69,13 @@ export function toOutage(operation: ExternalOperation): Outage | undefined {
       }
     }
     case 'fault': {
+      // A fault announces what no other operation shows, such as that it has stopped one controller.
       const { controller, isEnd = false } = getAnnouncement(operation.event) ?? {}
       return controller === undefined ? undefined : toProcessOutage('stop', controller, isEnd)
     }
     case 'send': {
       const { type } = operation.event
+      // The receiver is a unit, such as `unit/node-1/kubelet`, which starts and stops the process `kubelet/node-1`.
       const [, host, program] = operation.to.split('/')
       if (type !== 'unit.stop' && type !== 'unit.start') return undefined
       return toProcessOutage('stop', `${program}/${host}`, type === 'unit.start')
@@ -76,7 +85,10 @@ export function toOutage(operation: ExternalOperation): Outage | undefined {
   }
 }
 
-/** Whether a marker or a change ends a fault or an outage. */
+/**
+ * Whether a marker, or the entry that `listChanges` makes of it, ends a fault or an outage. Pictures draw that as a
+ * recovery. The recorder sets `endsFault` from `isRepair`.
+ */
 export function isRecovery({ outage, endsFault }: { readonly outage?: Outage; readonly endsFault?: boolean }): boolean {
   if (outage === undefined) return endsFault === true
   return outage.isOver && outage.kind !== 'crash'
@@ -125,6 +137,7 @@ export function findAffectedPart(operation: ExternalOperation): AffectedPart | u
   if (operation.op !== 'send') return undefined
   const command = operation.event as CloudCommand
   const { type } = command
+  // Only a cloud launches instances, so the pool has the address that it has in a cloud.
   if (type === 'cloud.failLaunches' || type === 'cloud.restoreLaunches')
     return { part: 'launches', address: getNodePoolAddress(command.pool, true) }
   const setsRateLimit = type === 'cloud.throttleApi' || type === 'cloud.restoreApi'

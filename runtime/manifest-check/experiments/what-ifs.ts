@@ -7,7 +7,8 @@
  * finding begins with "fails if the container needs 10s to start".
  *
  * `WHAT_IFS` lists them all. The `find` function of each returns the workloads to try, each with an `act` function that
- * gives the workload the behaviour and runs it.
+ * gives the workload the behaviour and runs it. Its `cause` is the ID of the only rule that judges that run, and
+ * `traffic` makes the run send test requests: see `Experiment` in run.ts.
  */
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
@@ -120,7 +121,10 @@ export const listWhatIfs = (experiment: ExperimentName): Record<string, Experime
       .map(([name, whatIf]) => [name, toExperiment(whatIf)]),
   )
 
-/** Lists an assumption for each what-if of an experiment that only a built-in image profile keeps from running. */
+/**
+ * Lists an assumption for each what-if of an experiment that only a built-in image profile keeps from running. Such a
+ * what-if is settled in the sense that the profile answers its question, which is unrelated to `run.settle`.
+ */
 export function listSettledWhatIfs(deployed: DeployedApplication, experiment: ExperimentName): SimulatorAssumption[] {
   const whatIfs = Object.values(WHAT_IFS).filter((each) => each.experiment === experiment)
   return whatIfs.flatMap(({ find, condition }) => {
@@ -354,6 +358,7 @@ function restartWaitingFor(run: ExperimentRun, { name }: core.Container, host: s
   run.settle([workload])
   patchTemplate(run, object, { spec: { containers: [{ name, readinessProbe }] } })
   scale(getDesiredReplicas(workload))
+  // All pods start anew, so a stuck workload is reported for the stage `start`, and not for an `operation` on it.
   run.recordStuck(run.settle([workload]), 'start')
 }
 
@@ -399,7 +404,7 @@ function findOrderedStatefulSets(deployed: DeployedApplication): WhatIfCandidate
   })
 }
 
-const SECONDS_UNTIL_EXPORTER_HANGS = 60
+const EXPORTER_HANGS_AFTER_MS = 60_000
 
 /** Finds single-replica workloads with a sidecar that probes `/metrics`. A slow scrape makes the whole pod unready. */
 function findProbedMetricsSidecars(
@@ -421,12 +426,12 @@ function findProbedMetricsSidecars(
       const annotations = buildBehaviourAnnotations(
         object,
         [exporter],
-        () => `hangsAfter: ${SECONDS_UNTIL_EXPORTER_HANGS}s`,
+        () => `hangsAfter: ${EXPORTER_HANGS_AFTER_MS / 1_000}s`,
       )
       patchTemplate(run, object, { metadata: { annotations } })
       if (run.settle([workload]).length > 0) throw new CannotActError('its pod was not replaced')
       const hasLostPod = () => run.monitor.histories.some((each) => each.workload.id === id && isDown(each))
-      run.waitUntil(hasLostPod, 2_000 * SECONDS_UNTIL_EXPORTER_HANGS)
+      run.waitUntil(hasLostPod, 2 * EXPORTER_HANGS_AFTER_MS)
     }
     return [{ object, act }]
   })

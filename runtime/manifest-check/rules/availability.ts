@@ -5,6 +5,10 @@
  * cause. For example, if a drain evicts both replicas of `web` from the same node, `colocatedReplicas` explains that
  * downtime, and advises spreading them.
  *
+ * `getInput(observation)` is the deployed version under test, and `observation.before` is the deployment from which the
+ * experiment started. The two differ only in an upgrade. `observation.after` is the cluster at the end. Of a
+ * deployment's `workloads`, those in `running` have ready pods.
+ *
  * The rules are independent, and their order does not matter. If several explain the same harm, `supersedes` says which
  * one is reported. rule.ts describes the fields of a rule, and index.ts collects the exports of this file.
  */
@@ -77,6 +81,7 @@ export const barePod = defineRule({
 function expectsHighAvailability(observation: ObservationWithHarms, workload: Workload): boolean {
   const { cluster, objects } = getInput(observation)
   const declared = objects.find((object) => getId(object) === workload.id) as Deployment | undefined
+  // These defaults are not Kubernetes' 25%. They are values that imply nothing, for a manifest that sets no strategy.
   const { maxSurge = 0, maxUnavailable = 1 } = declared?.spec.strategy?.rollingUpdate ?? {}
   const isZero = (amount: number | string) => Number.parseInt(String(amount), 10) === 0
   return (
@@ -101,7 +106,8 @@ export const singleReplica = defineRule({
       ({ harm, target }): (Detection & { readonly target: Workload })[] => {
         const { cluster } = getInput(observation)
         const hasSeveralReplicas = getDesiredReplicas(target) > 1
-        // An autoscaler may scale the workload down to one pod, and losing that pod is the same as losing all pods.
+        // The experiment `pod-loss` deletes all pods at once. That can happen to a workload with several replicas too,
+        // if its autoscaler scales it down to one pod while it is idle.
         const losesIdlePod = observation.job.experiment === 'pod-loss' && getFewestReplicas(cluster, target) === 1
         if (hasSeveralReplicas && !losesIdlePod) return []
         const isLimitedByClaim = !hasSeveralReplicas && listExclusiveVolumes(cluster, target).length > 0
@@ -184,6 +190,7 @@ export const missingDisruptionBudget = defineRule({
         harm,
         assumption: 'A node upgrade drains the next node as soon as the previous one is empty.',
       })),
+  // Whether a drain causes downtime depends on placement and timing, so this lists the workloads that could have it.
   listAtRisk: ({ before: { cluster, running } }) =>
     running
       .filter((each) => getDesiredReplicas(each) > 1 && !hasEffectiveDisruptionBudget(cluster, each))
@@ -197,6 +204,9 @@ const listUnreadyContainers = (pod: Pod | undefined) =>
     pod.status?.containerStatuses?.some((each) => each.name === name && !each.ready),
   ) ?? []
 
+/** The evidence of `dependent-probe` lists this many changes of pods, and then the Warning Events. */
+const MAX_CHANGES_BEFORE_EVENTS = 2
+
 export const probeDependsOnOtherService = defineRule({
   id: 'dependent-probe',
   summary: 'A readiness probe calls another service, so the pods become unready when that service is down.',
@@ -206,7 +216,9 @@ export const probeDependsOnOtherService = defineRule({
       const { before, after } = observation
       const mayCallOut = listUnreadyContainers(pod).some((container) => pod && mayProbeCallOut(after, pod, container))
       const events = listWarningEvents(after, target, before.cluster.revision)
-      return mayCallOut ? { harm, evidence: [...formatChanges(harm.history.log, 2), ...events] } : []
+      return mayCallOut
+        ? { harm, evidence: [...formatChanges(harm.history.log, MAX_CHANGES_BEFORE_EVENTS), ...events] }
+        : []
     }),
   fix: 'Make the probes independent of other services.',
 })

@@ -7,10 +7,10 @@ import { formatPath, getPathKey, type PlannedPath, type PlannedStep } from './pa
 
 const MAX_NAME_LENGTH = 80
 const ID_LENGTH = 8
-/** A filter is a regular expression, so a name with one of these characters does not match itself. */
+/** A runner's filter is a regular expression, so a name with one of these characters does not match itself. */
 const PATTERN_SYNTAX = /[$()*+?[\\\]^|]/
 
-/** The output filter does not search for a shorter value either. */
+/** A shorter text is always shown. The redaction of Secret values in a test's output ignores such a value too. */
 const MIN_HIDDEN_LENGTH = 4
 /** A short word or name such as `blue` or `node-1`, a version or a quantity, and an image with a version. */
 const ORDINARY_TEXTS = [/^[a-z]{1,8}(-\d{1,2})?$/, /^\d{1,3}[a-zA-Z%]{1,2}$/, /^([a-z./-]+:)?v?\d{1,3}(\.\d{1,3})*$/]
@@ -30,10 +30,14 @@ export function listPathNames(paths: readonly PlannedPath[]): string[] {
   })
 }
 
-/** A runner takes the names before any path has run, so no redactor knows yet which payloads end up in a Secret. */
+/**
+ * Replaces the texts in an event's payload that may be secret by `…`. A runner takes the names before any path has run,
+ * so no redactor knows yet which payloads end up in a Secret.
+ */
 function hidePayloadText(step: PlannedStep, index: number): PlannedStep {
   const { type, ...payload } = step.event
-  // `formatPath` shows neither of these payloads, which can be large.
+  // `formatPath` shows no payload for the machine's initial event, or for a simulated message, which has `$delivery`.
+  // Both can be large.
   if (index === 0 || '$delivery' in payload) return step
   return { ...step, event: { type, ...(hideText(JSON.parse(formatValue(payload)), false) as object) } }
 }

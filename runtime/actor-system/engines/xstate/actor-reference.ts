@@ -1,4 +1,10 @@
-/** Actor references that are plain data, so that a context which holds one can be shared between forks. */
+/**
+ * Actor references that are plain data, so that a context which holds one can be shared between forks, which are copies
+ * of a simulation. A machine has references, whereas a test has handles, such as the result of `cluster.actor`.
+ *
+ * `refuse` and `refuseAtAnyTime` throw a usage error that the user's code cannot swallow. The second also works outside
+ * a step, as in the callback of a promise.
+ */
 
 import type { EventObject } from 'xstate'
 import type { Address } from '#actor-model/contract'
@@ -33,7 +39,7 @@ function requireResolver(address: Address): ReferenceResolver {
   )
 }
 
-/** Stands in for XState's `ActorRef` inside a machine. */
+/** Stands in for XState's `ActorRef` inside a machine. The base class has the internal members that XState calls. */
 export class ActorReference extends ChildReplacement {
   readonly id: string
   readonly actorAddress: Address
@@ -55,6 +61,7 @@ export class ActorReference extends ChildReplacement {
   getSnapshot(): unknown {
     return requireResolver(this.actorAddress).getSnapshot(this.actorAddress)
   }
+  /** XState calls this to start a child. Outside a step no child is waiting to start, so it does nothing. */
   start(): void {
     currentResolver?.startChild(this.actorAddress)
   }
