@@ -33,7 +33,7 @@ export class ServiceAccountTokenSigner {
     if (token === undefined) return event
     if (isJwtSignedWith(token, this.key))
       return withBody(setToken(body, 'spec', replaceJwtSignature(token, SIMULATION_SIGNING_KEY)))
-    // A client's token with the simulation's signature is forged. Without that signature, it fails the review.
+    // A client's token with the simulation's signature is forged. The signature is removed, so that the review fails.
     return isJwtSignedWith(token, SIMULATION_SIGNING_KEY)
       ? withBody(setToken(body, 'spec', `${getJwtSignedContent(token)}.`))
       : event

@@ -1,9 +1,10 @@
 /**
  * The types and helpers with which the files in kinds/ define each kind of fault. Start with `FaultBehaviour`. A kind
- * acts in one or both of two ways:
+ * acts in one or more of three ways:
  * - Its `plan` returns effects. An effect changes one target, such as the power of a host, and most are reverted when
  *   the fault ends. Several faults can hold the same target: see `afterLastFault` and `toPreviousValue`.
  * - Its `interceptor` sees the matching requests, and can answer, withhold or drop them.
+ * - Its `onLocalMessage` sees the messages within a process.
  *
  * `injected` is a fault's count of how often it has acted.
  */

@@ -1,8 +1,8 @@
 /**
  * Repeats a command or call of a test that fails only because of a random fault, which is one that a fault search has
  * injected and the test cannot foresee. For example, `kubectl apply` is retried every five seconds while such a fault
- * keeps the API server down. If a fault of the script, which is the test function itself, explains the failure, the
- * error is thrown at once. See docs/reference/faults.md.
+ * keeps the API server down. The script is the test function. If a fault that the script has injected explains the
+ * failure, the error is thrown at once, except inside `throughEveryOutage`. See docs/reference/faults.md.
  */
 
 import { isUnavailable } from '#client/errors'

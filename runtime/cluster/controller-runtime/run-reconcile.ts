@@ -105,7 +105,7 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
     checkArguments('setControllerReference(dependent)', arguments, [openObject()])
     return addControllerReference(profile, reconciled, dependent)
   }
-  // A result with `requeue` keeps this outcome too, because it is requeued with back-off, like an error.
+  // The outcome stays `failed` if the function throws or returns `requeue`, because both are requeued with back-off.
   let end: Omit<ReconcileProgress, 'events'> = { outcome: 'failed' }
   try {
     const context = {

@@ -1,7 +1,7 @@
 /**
- * Decides whether the clock may jump over a cluster's idle time, instead of simulating each periodic timer, called a
- * tick. That needs two things: all recent writes are routine, such as the renewal of a Lease, and nothing would miss
- * them, as a user's controller that watches Leases would.
+ * Decides whether the clock may jump over a cluster's idle time, instead of simulating each tick, which is one firing
+ * of a periodic timer. That needs two things: all recent writes are routine, such as the renewal of a Lease, and
+ * nothing would miss them, as a user's controller that watches Leases would.
  */
 
 import { deepEqual } from '#base/collections/equality'

@@ -2,7 +2,7 @@
  * Fits a statechart on slides with legible text. `layoutStatechartSlides` draws the main flow, if the machine's
  * `meta.slide` selects one. Otherwise it takes the first of these that fits:
  * - the whole statechart;
- * - the statechart without the states and transitions that are marked as side paths;
+ * - the statechart without the states and transitions that are marked as side paths, unless an overlay shows a run;
  * - an overview in which compound states are collapsed into one box each, followed by slides for their insides. An
  *   overview that is still too large is split over several slides.
  */

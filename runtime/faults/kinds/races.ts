@@ -101,9 +101,8 @@ export const RACE_FAULTS = {
         types: ['api.request'],
         matches: (filter, request: ApiRequest) => hasVersionPrecondition(request) && matchesRequest(filter, request),
         onRequest(_, exchange) {
-          // If the object cannot be stored again, as when it does not exist, the fault ends without counting this
-          // request.
           if (touchObject(exchange)) return withhold(exchange, HEAD_START_MS)
+          // The object cannot be stored again, for example because it does not exist, so no conflict is possible.
           exchange.abandon()
           return true
         },

@@ -68,7 +68,7 @@ function explainExclusion(snapshot: TraceSnapshot, pod: Pod, latestWrite: Change
   const onsets = blockers
     .flatMap((blocker) => snapshot.findOnset(latestWrite.key, blocker) ?? [])
     .filter(({ topic }) => topic !== 'create')
-  // An onset is the change with which a blocker began. A blocker without one has existed as long as the node is known.
+  // An onset is the change with which a blocker began. If a blocker has none, the node has never suited the pod.
   if (onsets.length < blockers.length) return []
   return after === undefined ? [latestWrite] : onsets
 }

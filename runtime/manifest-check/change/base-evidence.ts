@@ -1,6 +1,6 @@
 /**
  * Decides what the manifest check assumes to exist outside the manifests. The base is the version before the change,
- * and `target` or the input is the version after it.
+ * and the input is the version after it, which the code also calls `target`.
  *
  * The base is assumed to run in the user's cluster. The objects, keys and node labels that it refers to but does not
  * define must therefore exist there, and both versions get placeholders for them. For example, a Secret that both

@@ -1,8 +1,8 @@
 /**
  * Tells the manifest check what is known about the programs in a workload's containers, and what is only assumed. The
- * simulator does not run images. It knows a program's behaviour, such as its start-up time or its open ports, only from
- * a profile, which is either built in for a common image or declared by the user. A finding that rests on an assumption
- * is at most a warning.
+ * simulator runs shell scripts and the user's Node.js programs, but not images. It knows the behaviour of any other
+ * program, such as its start-up time or its open ports, from a profile, which is either built in for a common image or
+ * declared by the user. A finding that rests on an assumption is at most a warning.
  */
 
 import { describePortAssumption } from '#machines/container/assumptions'

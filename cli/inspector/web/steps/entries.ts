@@ -88,9 +88,9 @@ function listCalls(trace: ClusterTrace, script: readonly ScriptStep[]): Entry[] 
       kind === call.kind && trace.getTimeMs(step) >= call.startMs && trace.getTimeMs(step) <= call.endMs
     const marked = call.kind === 'fault' ? ownFaults[0] : [...others].find(isWithinCall)
     for (const entry of [marked, ...ownFaults]) if (entry !== undefined) others.delete(entry)
-    // Several steps have the same time, and a call must not appear to come after its successor.
     // This is the first step at the call's start time or, if no step has that time, the last one before it.
     const firstStepAtStart = Math.min(trace.findStepAt(call.startMs - 1e-6) + 1, trace.findStepAt(call.startMs))
+    // Several steps have the same time, and a call must not appear to come after its successor.
     const step = Math.max(previousStep, marked?.step ?? firstStepAtStart)
     previousStep = Math.max(step, ...ownFaultSteps)
     return { ...marked, step, kind: call.kind, text: call.source, call }
