@@ -12,7 +12,7 @@ const NAMESPACE_FLAG = '--namespace='
 /**
  * @param folder A private folder for this command, which need not exist.
  * @throws {RealClusterError} When the command names another namespace.
- * @throws {UsageError} When a simulation would refuse an argument or the chart too, as for a link that leaves the chart.
+ * @throws {UsageError} When a simulation would refuse an argument too, or a link that leaves the chart.
  */
 export function prepareHelm(
   args: readonly string[],
