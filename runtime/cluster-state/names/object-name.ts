@@ -85,6 +85,12 @@ export function parseObjectName(reference: unknown, context: NameContext): Objec
   return { resource, namespace: resource.namespaced ? namespace : undefined, name }
 }
 
+const BARE_NAME_PATTERN = /^[^/ ]+$/
+
+/** Whether a reference is only a name, such as `'web'`, which `splitObjectName` would return as it is. */
+export const isBareName = (reference: unknown): reference is string =>
+  typeof reference === 'string' && BARE_NAME_PATTERN.test(reference)
+
 /** A name whose kind has not been looked up. */
 export interface NameParts {
   /** The name as the user wrote it, or that of the summary or object. */

@@ -10,7 +10,7 @@ import type { ObjectReader, ReadableCluster } from '../queries/object-reader.ts'
 import { getStoredObject } from '../queries/objects.ts'
 import { getDefaultNamespace } from './default-namespace.ts'
 import { parseObjectOrNodeName } from './node-name.ts'
-import { FULL_NAME, type ObjectName, parseObjectName } from './object-name.ts'
+import { FULL_NAME, isBareName, type ObjectName, parseObjectName } from './object-name.ts'
 import { namespaceSchema, parseSelection, rejectTextAsOptions, type Selection } from './selection.ts'
 
 /** One object, or the objects of a list. A namespaced object always has its `namespace`. */
@@ -89,13 +89,24 @@ export function parseNamedQuery(
   { reader, system }: ReadableCluster,
   givenResource?: ResourceInfo,
 ): ObjectQuery & ObjectName {
-  const { resource, namespace, name } = parseObjectName(reference, {
+  const givenNamespace = parseNameOptions(call, options)
+  // Conditions repeat their queries after every write, and most give a name that needs no parsing.
+  if (givenResource !== undefined && isBareName(reference))
+    return toNamedQuery(system, { resource: givenResource, namespace: givenNamespace, name: reference })
+  const parsed = parseObjectName(reference, {
     call,
     profile: reader.profile,
-    namespace: parseNameOptions(call, options),
+    namespace: givenNamespace,
     defaultResource: givenResource,
     allowedResources: givenResource && [givenResource],
   })
+  return toNamedQuery(system, parsed)
+}
+
+function toNamedQuery(
+  system: ReadableCluster['system'],
+  { resource, namespace, name }: ObjectName,
+): ObjectQuery & ObjectName {
   if (!resource.namespaced) return { resource, namespace: undefined, name, selector: undefined }
   return { resource, namespace: namespace ?? getDefaultNamespace(system), name, selector: undefined }
 }

@@ -5,6 +5,7 @@
 
 import { isProbedName } from '#actor-model/options/members'
 import { UsageError } from '#actor-model/options/usage-error'
+import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
@@ -13,7 +14,7 @@ import type { ReadableCluster } from './object-reader.ts'
 
 /** The part of `Cluster` that views need. */
 export interface ViewSource extends ReadableCluster {
-  readonly queries: { find(resource: string, name: string, namespace: string): ApiObject | undefined }
+  readonly queries: { find(resource: string | ResourceInfo, name: string, namespace: string): ApiObject | undefined }
 }
 
 /** The fields behind a view. A list of summaries holds their API objects here, which is what reports need. */
@@ -181,20 +182,23 @@ class CheckedView<Fields extends object> implements ProxyHandler<Fields> {
 /** Equal queries give the very same view while they share their fields. */
 const viewsByFields = new WeakMap<object, object>()
 
-/** @param listedFields The present fields, if the view is an item of a list. */
+/**
+ * @param fields The present fields, if the caller has already read them.
+ * @param isListed Whether the view is an item of a list.
+ */
 export function createCheckedView<View extends object>(
   source: ViewSource,
   definition: ViewDefinition<ViewFields<View>>,
-  listedFields?: ViewFields<View>,
+  fields = definition.read(source),
+  isListed = false,
 ): View {
-  const fields = listedFields ?? definition.read(source)
   let view = viewsByFields.get(fields) as CheckedView<ViewFields<View>> | undefined
   if (view === undefined || view.followsFork) {
     view = new CheckedView(source, definition, fields)
     // The fields of a view without an object are never shared.
     if ('object' in fields) viewsByFields.set(fields, view)
   }
-  view.noteQuery(listedFields !== undefined)
+  view.noteQuery(isListed)
   return view.proxy as View
 }
 

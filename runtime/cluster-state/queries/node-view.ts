@@ -50,11 +50,12 @@ export const NODE_VIEW: ViewKind<NodeView> = {
   method: 'node',
   resource: 'nodes',
   lists: POD_LISTS,
-  summarize(source, { name, object }) {
+  summarize(source, { name, object }, common) {
     const listPods = computeLater(source, (reader) =>
       (reader.list('pods') as Pod[]).filter(({ spec }) => spec.nodeName === name),
     )
     const fields = {
+      ...common,
       zone: object?.metadata.labels?.[ZONE_LABEL],
       taints: object?.spec?.taints ?? Object.freeze([]),
       ready: isReady(object),

@@ -1,6 +1,7 @@
 /** What the views of single objects share: their names, their queries, their lists, and the reports of their reads. */
 import type { AnyStateMachine } from 'xstate'
 import { UsageError } from '#actor-model/options/usage-error'
+import type { ResourceInfo } from '#api/schema/schema'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { ActorHandle } from '#runtime/actor-system/handles/actor-handle'
@@ -65,6 +66,9 @@ export interface QueriedObject<T> {
 
 type AnyObjectView = ObjectView<ApiObject>
 
+/** The fields with which every summary begins. */
+export type CommonFields = Pick<AnyObjectView, 'name' | 'namespace' | 'labels'>
+
 /** The fields that one kind of summary adds to those of `ObjectView`. */
 export type OwnFields<View> = Omit<ViewFields<View>, keyof AnyObjectView>
 
@@ -78,8 +82,15 @@ export interface ViewKind<View extends AnyObjectView> {
   readonly isSelfContained?: boolean
   /** The kinds of the summaries in its list fields, by field. */
   readonly lists?: Readonly<Record<string, ViewKind<AnyObjectView>>>
-  /** Returns a new object. A field that reads other objects is a getter, because few conditions use it. */
-  summarize(source: ViewSource, queried: QueriedObject<NonNullable<View['object']>>): OwnFields<View>
+  /**
+   * Returns a new object that begins with the `common` fields. A field that reads other objects is a getter, because few
+   * conditions use it.
+   */
+  summarize(
+    source: ViewSource,
+    queried: QueriedObject<NonNullable<View['object']>>,
+    common: CommonFields,
+  ): CommonFields & OwnFields<View>
   /** Whether the fields of a summary without an `object` are known all the same, and are not mere defaults. */
   isKnown?(fields: OwnFields<View>): boolean
   /** Is called when a test reads a field. Returns the objects that explain its value, if there are several. */
@@ -96,8 +107,8 @@ export interface ListSource extends ViewSource {
 /** Without it, the message of a failed `expect` shortens a summary to `{ …(14) }`. Diffs still show the fields. */
 const CHAI_INSPECT = Symbol.for('chai/inspect')
 const NO_LABELS = Object.freeze({})
-/** These would bury the other fields in assertion diffs and JSON. */
-const HIDDEN_FIELDS = ['object', 'actor', 'container', 'machine']
+/** Like `object`, these would bury the other fields in assertion diffs and JSON. */
+const HIDDEN_FIELDS = ['actor', 'container', 'machine']
 /** The fields that need objects of another resource. */
 const RELATED_FIELDS = ['pods', 'activePods', 'jobs', 'endpoints']
 
@@ -120,9 +131,10 @@ class ObjectViewDefinition implements ViewDefinition<Fields> {
     return formatNamedQuery(this.source, this.kind.method, this.name, this.namespace)
   }
 
-  read(source: ViewSource): Fields {
+  /** @param resource The resource of the summary's kind, if the caller has just looked it up in `source`. */
+  read(source: ViewSource, resource: string | ResourceInfo = this.kind.resource): Fields {
     const { kind, name, namespace } = this
-    return getFields(source, kind, { name, namespace, object: source.queries.find(kind.resource, name, namespace) })
+    return getFields(source, kind, { name, namespace, object: source.queries.find(resource, name, namespace) })
   }
 
   report(source: ViewSource, fields: Fields, field: string, value: unknown, isListed: boolean): unknown {
@@ -186,16 +198,12 @@ export function computeFields(
   const { name, namespace, object } = queried
   const kindAndName = `${kind.method.toLowerCase()}/${name}`
   const fullName = namespace === '' ? kindAndName : `${namespace}/${kindAndName}`
-  const fields = { name, namespace: namespace || undefined, labels: object?.metadata.labels ?? NO_LABELS }
-  const own = Object.getOwnPropertyDescriptors(kind.summarize(source, queried))
-  const descriptors: PropertyDescriptorMap = {
-    ...own,
-    object: { value: object, configurable: true },
-    [FULL_NAME]: { value: fullName },
-    [CHAI_INSPECT]: { value: () => fullName },
-  }
-  for (const field of HIDDEN_FIELDS) if (descriptors[field]) descriptors[field].enumerable = false
-  Object.defineProperties(fields, descriptors)
+  const common = { name, namespace: namespace || undefined, labels: object?.metadata.labels ?? NO_LABELS }
+  const fields = kind.summarize(source, queried, common)
+  for (const field of HIDDEN_FIELDS) if (field in fields) Object.defineProperty(fields, field, { enumerable: false })
+  Object.defineProperty(fields, 'object', { value: object, configurable: true })
+  Object.defineProperty(fields, FULL_NAME, { value: fullName })
+  Object.defineProperty(fields, CHAI_INSPECT, { value: () => fullName })
   if (source.reader.mirror !== undefined) inheritLazyFields(fields, source.reader.mirror)
   return fields as Fields
 }
@@ -233,7 +241,8 @@ export function queryView<View extends AnyObjectView>(
       `${call}: "${name}" is not a name. To select by labels, write ${list}{ labelSelector: '${name}' }).`,
     )
   }
-  return createCheckedView<AnyObjectView>(source, new ObjectViewDefinition(kind, source, name, namespace)) as View
+  const definition = new ObjectViewDefinition(kind, source, name, namespace)
+  return createCheckedView<AnyObjectView>(source, definition, definition.read(source, resource)) as View
 }
 
 /** Returns the summaries of objects that a query has just listed. */
@@ -247,7 +256,8 @@ export function toViews<View extends AnyObjectView>(
   const views = objects.map((object) => {
     const { name, namespace = '' } = object.metadata
     const fields = getFields(source, kind, { name, namespace, object })
-    return createCheckedView<AnyObjectView>(source, new ObjectViewDefinition(kind, source, name, namespace), fields)
+    const definition = new ObjectViewDefinition(kind, source, name, namespace)
+    return createCheckedView<AnyObjectView>(source, definition, fields, true)
   })
   Object.defineProperty(views, 'includes', { value: includesObject })
   return toSummaryList(views, objects) as (View & { readonly object: NonNullable<View['object']> })[]

@@ -12,6 +12,7 @@ import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { requireUnchangedPart, type ViewOf, type ViewSource } from './checked-view.ts'
 import { ObjectReader } from './object-reader.ts'
 import {
+  type CommonFields,
   createHandle,
   type ListSource,
   type NamespacedView,
@@ -122,11 +123,19 @@ function readContainer(view: ViewOf<Pod>, name: string): core.ContainerStatus | 
   return status && new Proxy(status, CONTAINER_HANDLER)
 }
 
-function readPod(source: ViewSource, { name, namespace, object }: QueriedObject<Pod>): OwnFields<PodView> {
+function readPod(
+  source: ViewSource,
+  { name, namespace, object }: QueriedObject<Pod>,
+  common: CommonFields,
+): CommonFields & OwnFields<PodView> {
   const getPod = () => source.queries.find('pods', name, namespace) as Pod | undefined
   const findPodIn = (fork: ActorSystem) =>
     new ObjectReader(fork, source.options).find('pods', name, namespace) as Pod | undefined
   return {
+    // After a spread, V8 would order the getters behind the method.
+    name: common.name,
+    namespace: common.namespace,
+    labels: common.labels,
     nodeName: object?.spec.nodeName,
     ip: object?.status?.podIP,
     image: object?.spec.containers[0]?.image,
@@ -176,11 +185,11 @@ export const POD_LISTS = { pods: POD_VIEW, activePods: POD_VIEW }
 
 /** Adds the fields `pods` and `activePods`, which call `listPods` only when they are read. */
 export function withPodLists<Fields extends object>(fields: Fields, listPods: () => readonly Pod[]) {
-  const field = { enumerable: true, configurable: true }
-  return Object.defineProperties(fields, {
-    pods: { ...field, get: () => listPods().slice() },
-    activePods: { ...field, get: () => listPods().filter(isPodActive) },
-  }) as Fields & { readonly pods: readonly Pod[]; readonly activePods: readonly Pod[] }
+  const define = (field: string, get: () => readonly Pod[]) =>
+    Object.defineProperty(fields, field, { get, enumerable: true, configurable: true })
+  define('pods', () => listPods().slice())
+  define('activePods', () => listPods().filter(isPodActive))
+  return fields as Fields & { readonly pods: readonly Pod[]; readonly activePods: readonly Pod[] }
 }
 
 /** Implements `Cluster.pods`. */

@@ -48,7 +48,7 @@ export const SERVICE_VIEW: ViewKind<ServiceView> = {
   method: 'service',
   resource: 'services',
   lists: { pods: POD_VIEW },
-  summarize(source, { namespace, object }) {
+  summarize(source, { namespace, object }, common) {
     const listEndpoints = computeLater(source, (reader) =>
       object === undefined ? [] : listReadyAddresses(selectSlices(reader.list(SLICES, namespace), object), object),
     )
@@ -56,6 +56,7 @@ export const SERVICE_VIEW: ViewKind<ServiceView> = {
       object === undefined ? [] : (reader.list('pods', namespace) as Pod[]).filter((pod) => selectsPod(object, pod)),
     )
     return {
+      ...common,
       type: object?.spec.type,
       clusterIP: object?.spec.clusterIP,
       get endpoints() {

@@ -13,9 +13,9 @@ import { followObjectActor } from './actors.ts'
 import type { ViewSource } from './checked-view.ts'
 import type { ObjectReader } from './object-reader.ts'
 import {
+  type CommonFields,
   computeLater,
   type NamespacedView,
-  type OwnFields,
   type QueriedObject,
   type ViewKind,
   type ViewWithActor,
@@ -153,12 +153,13 @@ function withWorkloadFields<Fields extends object>(
 
 type ReplicatedWorkload = Deployment | StatefulSet | DaemonSet
 
-function summarizeReplicas(object: ReplicatedWorkload | undefined) {
+function summarizeReplicas(object: ReplicatedWorkload | undefined, common: CommonFields) {
   const status = (object?.status ?? {}) as Partial<NonNullable<Deployment['status'] & DaemonSet['status']>>
   const { desired = 0, reported = 0, rolledOut = false } = object === undefined ? {} : countReplicas(object)
   const available = (status.observedGeneration ?? 0) >= (object?.metadata.generation ?? 1) && reported >= desired
   const deployment = object?.kind === 'Deployment' ? (object as Deployment) : undefined
   return {
+    ...common,
     desiredReplicas: desired,
     replicas: status.replicas ?? status.currentNumberScheduled ?? 0,
     readyReplicas: status.readyReplicas ?? status.numberReady ?? 0,
@@ -174,8 +175,8 @@ function defineReplicatedView<T extends ReplicatedWorkload, M extends AnyStateMa
   method: string,
 ): ViewKind<ReplicatedView<T, M>> {
   const resource = method.toLowerCase()
-  const summarize = (source: ViewSource, queried: QueriedObject<T>): OwnFields<ReplicatedView<T, M>> =>
-    withWorkloadFields(summarizeReplicas(queried.object), source, resource, queried)
+  const summarize: ViewKind<ReplicatedView<T, M>>['summarize'] = (source, queried, common) =>
+    withWorkloadFields(summarizeReplicas(queried.object, common), source, resource, queried)
   return { method, resource, lists: POD_LISTS, summarize }
 }
 
@@ -187,12 +188,12 @@ export const JOB_VIEW: ViewKind<JobView> = {
   method: 'job',
   resource: 'job',
   lists: POD_LISTS,
-  summarize(source, queried) {
+  summarize(source, queried, common) {
     const job = queried.object ?? findExpiredJob(source, `${queried.namespace}/${queried.name}`)
     const { active = 0, succeeded = 0, failed = 0 } = job?.status ?? {}
     const complete = hasTrueCondition(job, 'Complete')
-    const fields = { active, succeeded, failed, complete, finished: complete || hasTrueCondition(job, 'Failed') }
-    return withWorkloadFields(fields, source, 'job', queried)
+    const finished = complete || hasTrueCondition(job, 'Failed')
+    return withWorkloadFields({ ...common, active, succeeded, failed, complete, finished }, source, 'job', queried)
   },
   // An expired Job has no object, and only a finished Job expires.
   isKnown: ({ finished }) => finished,
@@ -212,9 +213,10 @@ export const CRON_JOB_VIEW: ViewKind<CronJobView> = {
   method: 'cronJob',
   resource: 'cronjob',
   lists: { ...POD_LISTS, jobs: JOB_VIEW },
-  summarize(source, queried) {
+  summarize(source, queried, common) {
     const getJobs = computeLater(source, (reader) => listJobs(reader, queried))
     const fields = {
+      ...common,
       active: queried.object?.status?.active?.length ?? 0,
       get jobs() {
         return getJobs().slice()

@@ -64,7 +64,7 @@ export class TrackedQueries<Cluster extends ObservedControlPlane> {
     return items
   }
 
-  find(resource: string, name: string, namespace: string): ApiObject | undefined {
+  find(resource: string | ResourceInfo, name: string, namespace: string): ApiObject | undefined {
     const resourceInfo = this.resolveForRead(resource)
     const object = this.cluster.reader.find(resourceInfo, name, namespace)
     this.listener?.onQuery(resourceInfo, namespace, name, object === undefined ? 'missing' : 'found')

@@ -55,7 +55,7 @@ const negate =
   }
 
 /** A query for one object reads through `queries.find`, and a list through `queries.get` or `queries.select`. */
-function misspellQueries({ queries }: Cluster, selects: Selector): void {
+function misspellQueries({ queries, reader }: Cluster, selects: Selector): void {
   const spell = (kind: string, name: string): string => (selects(`${kind} ${name}`, kind) ? `${name}x` : name)
   const spellNamespace = (options: unknown): unknown => {
     const { namespace }: ListOptions = Object(options)
@@ -64,7 +64,7 @@ function misspellQueries({ queries }: Cluster, selects: Selector): void {
   const find = queries.find.bind(queries)
   const get = queries.get.bind(queries)
   const select = queries.select.bind(queries)
-  queries.find = (resource, name, namespace) => find(resource, spell(resource, name), namespace)
+  queries.find = (resource, name, namespace) => find(resource, spell(reader.resolve(resource).name, name), namespace)
   queries.get = (args) => get(args.map((argument, index) => (index === 1 ? spellNamespace(argument) : argument)))
   queries.select = (call, resource, options) => select(call, resource, spellNamespace(options))
 }

@@ -79,11 +79,18 @@ describe.each([
     ['another kind', ['secret/a'], 'has the kind Secret'],
     ['a selector', ['app=web'], "{ labelSelector: 'app=web' })"],
     ['no name', [undefined], 'expected a name'],
+    ['an empty name', [''], 'is not the name of an object'],
     ['an unknown key', [name, { namspace: 'shop' }], 'did you mean "namespace"'],
     ['an extra argument', [name, inShop, 1], 'would ignore argument 3'],
   ])('refuses %s', (_, args, message) => {
     expect(() => call(method, ...args)).toThrow(UsageError)
     expect(() => call(method, ...args)).toThrow(message)
+  })
+
+  test('lists the name first, and neither the object nor the actor', () => {
+    const keys = Object.keys(call(method, name, inShop))
+    expect(keys.slice(0, 3)).toEqual(['name', 'namespace', 'labels'])
+    expect(keys.filter((key) => ['object', 'actor', 'container', 'machine'].includes(key))).toEqual([])
   })
 
   test.each(['status', 'spec', 'metadata'])('has no %s', (field) => {
