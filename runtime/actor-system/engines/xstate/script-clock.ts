@@ -76,13 +76,25 @@ let realTimerListener: RealTimerListener | undefined
 /** Calls synchronous `code`, and reports each real timer that it sets while its timers should be simulated. */
 export function withRealTimerListener<T>(listener: RealTimerListener, code: () => T): T {
   const outer = realTimerListener
-  const restorers = outer === undefined ? REAL_TIMERS.map(observeRealTimer) : []
   realTimerListener = listener
+  try {
+    return outer === undefined ? withObservedTimers(code) : code()
+  } finally {
+    realTimerListener = outer
+  }
+}
+
+/**
+ * Calls synchronous `code` while the global timer functions report to the listener, if there is one. Replacing globals is
+ * slow, so code that calls `withRealTimerListener` many times should run inside one call of this function.
+ */
+export function withObservedTimers<T>(code: () => T): T {
+  if (!REAL_TIMERS.some(needsObserver)) return code()
+  const restorers = REAL_TIMERS.filter(needsObserver).map(observeRealTimer)
   try {
     return code()
   } finally {
-    realTimerListener = outer
-    for (const restore of restorers) restore?.()
+    for (const restore of restorers) restore()
   }
 }
 
@@ -100,10 +112,17 @@ export function allowTimersOfAsyncCallbacks<O extends object>(observer: O): O {
   return Object.fromEntries(OBSERVER_CALLBACKS.map((name) => [name, wrap(Reflect.get(observer, name))])) as O
 }
 
-/** Wraps a global function, which goes on working. Returns undefined if there is none, as a browser has no `setImmediate`. */
-function observeRealTimer(name: string): (() => void) | undefined {
-  const original: unknown = Reflect.get(globalThis, name)
-  if (typeof original !== 'function') return undefined
+const observedTimers = new WeakSet<object>()
+
+/** Whether a global function exists and is not wrapped yet. A browser has no `setImmediate`. */
+function needsObserver(name: string): boolean {
+  const timer: unknown = Reflect.get(globalThis, name)
+  return typeof timer === 'function' && !observedTimers.has(timer)
+}
+
+/** Wraps a global function, which goes on working. Returns the function that restores it. */
+function observeRealTimer(name: string): () => void {
+  const original: (...args: unknown[]) => unknown = Reflect.get(globalThis, name)
   const observed = new Proxy(original, {
     apply(target, receiver, args) {
       const scope = findClockScope()
@@ -112,6 +131,7 @@ function observeRealTimer(name: string): (() => void) | undefined {
       return Reflect.apply(target, receiver, args)
     },
   })
+  observedTimers.add(observed)
   Reflect.set(globalThis, name, observed)
   return () => {
     // The code may have installed or removed fake timers.

@@ -2,7 +2,7 @@
 
 import { findScriptClock } from '#runtime/actor-system/drivers/rxjs-scheduler'
 import { withRefusalListener } from '#runtime/actor-system/engines/reentry'
-import { runInClockScope } from '#runtime/actor-system/engines/xstate/script-clock'
+import { runInClockScope, withObservedTimers } from '#runtime/actor-system/engines/xstate/script-clock'
 import { createClockFinder } from '../../engine/script/script-scope.ts'
 import { type Task, wrapTask } from '../../engine/task.ts'
 import { PathClock } from '../options/path-clock.ts'
@@ -18,7 +18,11 @@ export function* withNewSystem<T>(test: ParsedModelTest, use: (system: unknown) 
     followSystem(clock, system)
     const cluster = findCluster(system)
     let task = wrapTask(use(system), (part) => runInClockScope(clock, part))
-    if (cluster !== undefined) task = wrapTask(task, (part) => withRefusalListener(cluster.clock.reportError, part))
+    if (cluster !== undefined) {
+      task = wrapTask(task, (part) => withRefusalListener(cluster.clock.reportError, part))
+      // The conditions are called after every write, and each call would otherwise wrap the timer functions anew.
+      task = wrapTask(task, withObservedTimers)
+    }
     const result = yield* task
     clock.assertOneClock()
     return result

@@ -1,6 +1,6 @@
 import { promisify } from 'node:util'
 import { take, timer } from 'rxjs'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { runModel } from '#runtime/public-api/testing'
@@ -89,4 +89,40 @@ test.each<[string, (cluster: Cluster) => unknown, string[]]>([
     lookAhead: 0,
   })
   expect([status, warnings.map(({ id }) => id)]).toEqual(['passed', ids])
+})
+
+const runOneStep = (inEveryState: () => void) =>
+  runModel({
+    machine: createMachine({ initial: 'before', states: { before: { on: { go: 'after' } }, after: {} } }),
+    setup: () => deployed.fork(),
+    events: { go: (cluster) => cluster.kubectl('create secret generic key') },
+    states: {
+      '*'(cluster, { value }) {
+        inEveryState()
+        return cluster.exists('secret', 'key') === (value === 'after')
+      },
+    },
+    stableFor: '1s',
+    lookAhead: 0,
+  })
+
+test("a model's conditions share the wrapped timer functions, which are restored afterwards", async () => {
+  const original = setTimeout
+  const seen: unknown[] = []
+  await runOneStep(() => void seen.push(setTimeout))
+  expect(new Set(seen).size).toBeLessThan(seen.length)
+  expect(setTimeout).toBe(original)
+})
+
+test("a timer of a model's condition is noticed after the global function has been replaced", async () => {
+  onTestFinished(() => void vi.unstubAllGlobals())
+  // This makes vitest restore the real function, and not a wrapper of it.
+  vi.stubGlobal('setInterval', setInterval)
+  let calls = 0
+  const { warnings } = await runOneStep(() => {
+    calls++
+    if (calls === 1) vi.stubGlobal('setInterval', doNothing)
+    if (calls === 2) setInterval(doNothing, 5_000)
+  })
+  expect(warnings.map(({ id }) => id)).toEqual(['unused-code:setInterval'])
 })
