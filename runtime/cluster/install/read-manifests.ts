@@ -4,6 +4,8 @@ import { groupToMap } from '#actor-model/base/collections'
 import { UsageError } from '#actor-model/options/usage-error'
 import { exceedsNestingDepth } from '#api/meta/request-limits'
 import type { ApiProfile } from '#api/schema/schema'
+import { MemoCache } from '#base/collections/memoize'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { describeDuplicates } from '#manifests/duplicates'
 import { describeMisplacedChart, withoutInheritedNamespace, withoutNamespace } from '#manifests/loaded-objects'
 import { type ManifestText, readManifestTexts, withCrds } from '#manifests/manifests'
@@ -42,8 +44,8 @@ export function readLocatedManifests(
   { file = 'manifest', namespace }: ApplyOptions,
   defaultNamespace = 'default',
 ): readonly LocatedManifest[] {
-  const parse = (text: string) => parseTexts([{ text, file }], profile, namespace ?? defaultNamespace)
-  if (typeof input === 'string') return parse(input)
+  const targetNamespace = namespace ?? defaultNamespace
+  if (typeof input === 'string') return parseTexts([{ text: input, file }], profile, targetNamespace)
 
   let items = listApiObjects(input)
   if (items.some((item) => exceedsNestingDepth(item, MAX_MANIFEST_DEPTH)))
@@ -53,7 +55,25 @@ export function readLocatedManifests(
     if (problem !== undefined) throw new InvalidManifestError(problem)
   }
   if (namespace !== undefined) items = items.map(withoutInheritedNamespace)
-  return restoreSources(parse(JSON.stringify({ apiVersion: 'v1', kind: 'List', items })), items)
+  return restoreSources(parseObjects(items, file, profile, targetNamespace), items)
+}
+
+/** The results of `parseObjects`, as JSON. See docs/decisions/0063-caches-are-bounded-by-bytes.md. */
+const parsedObjects = new MemoCache<string, string>({ maxBytes: 4 * 2 ** 20 })
+let profileCount = 0
+const getProfileNumber = memoizeByIdentity<ApiProfile, number>(() => ++profileCount)
+
+/** The tests of a suite apply the same objects, so these are parsed once, and each caller gets its own copy. */
+function parseObjects(
+  items: readonly ApiObject[],
+  file: string,
+  profile: ApiProfile,
+  namespace: string,
+): LocatedManifest[] {
+  const text = JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
+  const key = JSON.stringify([getProfileNumber(profile), file, namespace]) + text
+  const json = parsedObjects.getOrCompute(key, () => JSON.stringify(parseTexts([{ text, file }], profile, namespace)))
+  return JSON.parse(json)
 }
 
 /** The parser has seen only the JSON of the items, so this gives each manifest the file and line of its item. */
