@@ -49,6 +49,15 @@ export function evaluateClusterPredicate<T>(
   if (typeof condition !== 'function')
     throw new UsageError(`${label}: the condition must be a function, such as (c) => c.pod('web').ready`)
   const result = withCheck(() => condition(argument))
+  return requireTruthValue(result, label)
+}
+
+/**
+ * Returns the result of a condition.
+ *
+ * @throws {UsageError} When the result is neither a boolean nor `undefined`.
+ */
+export function requireTruthValue(result: unknown, label: string): boolean | undefined {
   if (typeof result === 'boolean' || result === undefined) return result
   assertSynchronousResult(result, `${label}: the condition`)
   const type = result === null ? 'null' : typeof result

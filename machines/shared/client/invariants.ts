@@ -45,8 +45,8 @@ export function findWatchViolation(
 
 /** Checks that the cache reflects the last change to each key. */
 function findUnappliedChange({ objects }: InformerCache, changes: readonly WatchChange[]): string | undefined {
-  const lastChanges = new Map(changes.map((change) => [change.key, change]))
-  for (const [key, { type, object }] of lastChanges) {
+  const lastChanges = changes.length <= 1 ? changes : new Map(changes.map((change) => [change.key, change])).values()
+  for (const { key, type, object } of lastChanges) {
     const cached = objects.get(key)
     if (cached === (type === 'DELETED' ? undefined : object)) continue
     return `holds version ${cached?.metadata.resourceVersion ?? 'none'} of ${key} after ${formatChange({ type, key, object })}`

@@ -124,7 +124,8 @@ export class StepCursor {
     }
     this.allowance--
     cache.size++
-    position.next = { input, result, transitions, next: undefined, alternative: position.next }
+    // An array that has grown by `push` has room for 17 items, and its copy has no spare room.
+    position.next = { input, result, transitions: transitions.slice(), next: undefined, alternative: position.next }
     this.position = position.next
     return true
   }

@@ -34,6 +34,8 @@ export const isOrdinaryTimer = (item: EventQueueItem): boolean =>
 /** Returns the simulated time beyond which a skip must not go because of this item. */
 const getBarrierMs = (item: EventQueueItem): number => getPeriodicSchedule(item)?.idleUntilMs ?? item.due
 
+const findBarrierMs = (items: readonly EventQueueItem[], limitMs: number): number =>
+  items.reduce((earliest, item) => Math.min(earliest, getBarrierMs(item)), limitMs)
 const listLiveItems = (state: ActorSystemState, items = state.eventQueue.items): readonly EventQueueItem[] =>
   items.filter((item) => isLiveItem(state, item) && !isAbandonedConnectTimeout(state, item))
 
@@ -186,9 +188,11 @@ function planSkip(state: ActorSystemState, limitMs: number, isBusy?: () => boole
   const hasLasted = now > sinceMs && now >= sinceMs + computeLongestMs(state, watchedItems, 'roundMs')
   state.quietPeriod = { sinceMs, sampledAtMs: now, signature, isIdle: hasLasted }
   if (!hasLasted || !state.options.skipIdle || state.heldStreams.size > 0) return undefined
+  // A near limit or timer rules a skip out, which saves looking at the many other items.
+  if (findBarrierMs(watchedItems, limitMs) - now < MIN_SKIP_MS) return undefined
 
   const items = listLiveItems(state)
-  const barrierMs = items.reduce((earliest, item) => Math.min(earliest, getBarrierMs(item)), limitMs)
+  const barrierMs = findBarrierMs(items, limitMs)
   const catchUpMs = Math.max(computeLongestMs(state, items, 'catchUpMs'), SAMPLE_INTERVAL_MS)
   const toMs = roundToMicroseconds(barrierMs - catchUpMs)
   const savesTicks = items.some(({ due }) => due < toMs)

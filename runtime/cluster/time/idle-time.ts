@@ -29,14 +29,17 @@ export function hasChangedSince(store: MvccStore, revision: number): boolean {
 }
 
 export function isRoutineChange({ kv, prev }: MvccKeyChange): boolean {
-  const [, registry, resource] = kv.key.split('/')
-  if (registry !== 'registry') return true
-  const [before, after] = [prev?.value, isLiveKeyVersion(kv) ? kv.value : undefined]
-  if (resource === 'events') return after === undefined
+  const { key } = kv
+  if (!key.startsWith('/registry/')) return true
+  const before = prev?.value
+  const after = isLiveKeyVersion(kv) ? kv.value : undefined
+  if (key.startsWith('/registry/events/')) return after === undefined
   if (before === undefined || after === undefined) return false
-  if (resource === 'leases') return (before as Lease).spec?.holderIdentity === (after as Lease).spec?.holderIdentity
+  if (key.startsWith('/registry/leases/'))
+    return (before as Lease).spec?.holderIdentity === (after as Lease).spec?.holderIdentity
   // `minions` is the name of Nodes in etcd's keys.
-  return resource === 'minions' && deepEqual(withoutHeartbeat(before as Node), withoutHeartbeat(after as Node))
+  if (!key.startsWith('/registry/minions/')) return false
+  return deepEqual(withoutHeartbeat(before as Node), withoutHeartbeat(after as Node))
 }
 
 /** The kubelet lists new images up to 40 s after a pull. No loop reacts to that, so it counts as a heartbeat too. */

@@ -9,6 +9,7 @@
  * `queries/workloads.ts` in `cluster-state` says what counts as a problem. This file also describes why a wait has failed.
  */
 
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { parseTime } from '#base/time/time'
 import { isSystemWorkload } from '#machines/addons/kubeadm/manifests'
 import { type ApiObject, type Event, type Pod, toNamespacedKey } from '#protocol/objects'
@@ -319,7 +320,7 @@ const computeSignature = (pod: Pod): string =>
   ])
 
 /** Returns how long a pod must stay ready: longer than its liveness probes need to kill it, and than its previous run. */
-function computeWindowMs(pod: Pod): number {
+const computeWindowMs = memoizeByIdentity((pod: Pod): number => {
   const { containers, initContainers = [], terminationGracePeriodSeconds = 30 } = pod.spec
   const livenessKillsMs = [...initContainers, ...containers].map(({ livenessProbe }) => {
     if (livenessProbe === undefined) return 0
@@ -333,7 +334,7 @@ function computeWindowMs(pod: Pod): number {
   })
   const longestMs = Math.max(...livenessKillsMs, ...previousRunsMs) + STATUS_LAG_MS
   return Math.min(MAX_WINDOW_MS, Math.max(MIN_WINDOW_MS, longestMs))
-}
+})
 
 /** Returns the workload's problem, followed by its blockers. */
 function explainUnstable(cluster: ObservedCluster, workload: Workload, lastUnready?: Workload): readonly string[] {

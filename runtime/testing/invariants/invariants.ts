@@ -23,7 +23,7 @@ import type { SelectionPredicate } from '#machines/control-plane/kube-apiserver/
 import { deploymentInvariants } from '#machines/control-plane/kube-controller-manager/controllers/deployment/invariants'
 import { schedulerInvariants } from '#machines/control-plane/kube-scheduler/invariants'
 import { findKubeletViolations } from '#machines/node/kubelet/invariants'
-import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
+import type { ApiRequest, ApiResponse, WatchChange, WatchEvents } from '#protocol/api'
 import type { ReflectorInput } from '#protocol/cache'
 import type { ActorTransitionToCheck, Invariant } from '#protocol/invariants'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
@@ -220,10 +220,11 @@ export class InvariantMonitor {
     const from = Math.max(Number(before.cache.resourceVersion), this.history.startRevision)
     const committed = this.history.listChanges(after.resource, this.getSelection(step), from, Number(resourceVersion))
     // Changes from before monitoring began cannot be verified.
-    const monitoredChanges = changes.filter(
-      ({ object }) => Number(object.metadata.resourceVersion) > this.history.startRevision,
-    )
-    const monitoredStep = { ...step, event: { ...event, changes: monitoredChanges } }
+    const isMonitored = ({ object }: WatchChange): boolean =>
+      Number(object.metadata.resourceVersion) > this.history.startRevision
+    const monitoredStep = changes.every(isMonitored)
+      ? step
+      : { ...step, event: { ...event, changes: changes.filter(isMonitored) } }
     this.recordViolation(
       'inside one watch no event is missed or out of order',
       step,

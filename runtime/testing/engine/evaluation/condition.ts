@@ -32,6 +32,8 @@ export class Condition extends Reads {
   isSampled = false
   lastAttempt: Attempt = { value: false }
   private readonly predicate: ClusterPredicate
+  /** The kind and the name, with which an error begins. */
+  private readonly label: string
   private readonly sinceMs: number
   private evaluatedRevision = Infinity
   private hasReadHeartbeats = false
@@ -42,6 +44,7 @@ export class Condition extends Reads {
       this.lastAttempt = attempt(target)
       return this.lastAttempt.value
     }
+    this.label = `${kind}: ${name}`
     this.sinceMs = cluster.clock.now
   }
 
@@ -69,9 +72,9 @@ export class Condition extends Reads {
     const isReentered = names.reads === this
     if (isReentered)
       throw new UsageError(
-        `${this.kind}: ${this.name}: a condition must not advance time. Read objects with queries such as cluster.get in place of kubectl, and send requests with traffic`,
+        `${this.label}: a condition must not advance time. Read objects with queries such as cluster.get in place of kubectl, and send requests with traffic`,
       )
-    const evaluate = () => evaluateClusterPredicate(this.predicate, cluster, `${this.kind}: ${this.name}`)
+    const evaluate = () => evaluateClusterPredicate(this.predicate, cluster, this.label)
     const evaluateOnce = (): void => {
       const { idle } = cluster.system
       const { clockReads, timeReads } = idle
@@ -102,7 +105,7 @@ export class Condition extends Reads {
    * @throws {RealClusterError} When the watch of a resource that the condition reads may have missed writes.
    */
   requireEveryWrite(cluster: Cluster): void {
-    cluster.reader.mirror?.requireEveryWrite(`${this.kind}: ${this.name}`, this.sinceMs, this.mirroredResources)
+    cluster.reader.mirror?.requireEveryWrite(this.label, this.sinceMs, this.mirroredResources)
   }
 
   /**

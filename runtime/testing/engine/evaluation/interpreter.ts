@@ -5,7 +5,7 @@
  */
 
 import { isAssertionError } from '#actor-model/base/assertion'
-import { type Attempt, evaluateClusterPredicate, isBlockFailure, NoDataError } from '#runtime/cluster-state/condition'
+import { type Attempt, isBlockFailure, NoDataError, requireTruthValue } from '#runtime/cluster-state/condition'
 import { isRetryable } from '../errors.ts'
 
 export interface InterpreterContext {
@@ -51,7 +51,7 @@ export class ConditionInterpreter {
 
   /** Accepts a boolean or undefined, and throws for any other result, such as a promise. */
   private interpretResult(result: unknown): Attempt {
-    return { value: evaluateClusterPredicate(() => result, undefined, this.label) }
+    return { value: requireTruthValue(result, this.label) }
   }
 
   private interpretError(error: unknown): Attempt {

@@ -15,6 +15,17 @@ test.each([
 })
 
 test.each([
+  [HOLDING, true],
+  [{ leading: { holding: 'child' } }, true],
+  [{ leading: 'renewing' }, false],
+  [{ leading: { renewing: 'holding' } }, false],
+  [{ following: 'holding' }, false],
+  ['leading', false],
+])('whether %j is within a nested state is %s', (value, expected) => {
+  expect(isInState<Elector>(value, 'leading.holding')).toBe(expected)
+})
+
+test.each([
   [undefined, HOLDING, true],
   ['lost', HOLDING, true],
   [HOLDING, HOLDING, false],
