@@ -19,6 +19,7 @@ import { InvalidInputError } from '../common/errors.ts'
 import { getReleaseName, isChart } from '../helm/render.ts'
 import {
   type BaseInput,
+  canBeReadAgain,
   expandInputPaths,
   type InputFlags,
   isStandardInput,
@@ -180,8 +181,6 @@ function copyChartDependencies(root: string, copy: string): void {
       cpSync(join(root, archive), join(copy, archive))
   }
 }
-
-const canBeReadAgain = (path: string): boolean => !isStandardInput(path) && !statSync(path).isFIFO()
 
 /** Loads the manifests before the change, and renders the current charts as an upgrade. @throws As `loadBase`. */
 export function loadChange(

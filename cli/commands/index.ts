@@ -103,7 +103,7 @@ const COMMANDS_BY_HEADING: Readonly<Record<string, CommandTable>> = {
   },
   'Setup and tools:': {
     init: {
-      description: 'create a vitest project with an example manifest and tests; existing files are kept',
+      description: 'create a vitest project with tests of your manifests, or of an example; existing files are kept',
       load: async () => (await import('./init.ts')).initCommand(),
     },
     demo: {

@@ -2,13 +2,14 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
-import { createCluster } from '#runtime/cluster/create'
+import type { CommandUnknownOpts } from '@commander-js/extra-typings'
 import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
 import { InvalidInputError } from '../common/errors.ts'
-import { applyManifestInput, warnAboutMissingObjects } from '../input/apply-manifests.ts'
-import { type ConfigFlag, withConfig } from '../input/config.ts'
+import { applyForExplanation, createClusterForManifests } from '../input/apply-manifests.ts'
+import { type ConfigFlag, getConfiguredProfile, withConfig } from '../input/config.ts'
+import { hasConfiguredManifests, loadNamedOrConfiguredManifests } from '../input/configured-manifests.ts'
 import { isModulePath } from '../input/import-module.ts'
-import { type InputFlags, loadManifestPaths } from '../input/manifests.ts'
+import { expandInputPaths, type InputFlags } from '../input/manifests.ts'
 import {
   createCommandWithInputFlags,
   INPUT_FLAG_NAMES,
@@ -28,13 +29,14 @@ import { createOutputFolder, writeOutputFile, writePrivateFile } from '../output
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { reportError } from '../output/report-error.ts'
 import { printLine } from '../output/terminal.ts'
+import { printMissingObjects } from '../output/warnings.ts'
 import { LiveClock } from '../serve/live-clock.ts'
 
 export const inspectCommand = () =>
   createCommandWithInputFlags('inspect')
     .argument(
       '[paths...]',
-      'manifests to apply to a live simulated cluster, FILE.ts[#name] with a scenario or a model, or a recording',
+      'manifests to apply to a live simulated cluster (default: those of the config file), FILE.ts[#name] with a scenario or a model, or a recording',
     )
     .option(
       '--port <n>',
@@ -49,7 +51,7 @@ export const inspectCommand = () =>
     )
     .action(async (paths, flags, command) => {
       const options = toClusterOptions(flags)
-      if (paths.every(isTestOrRecording)) rejectFlags(command, INPUT_FLAG_NAMES, 'needs manifests to apply')
+      rejectUnusedInputFlags(command, paths, flags)
       if (flags.port > 65_535) throw new InvalidInputError('--port must be at most 65535')
       const title = paths.filter((path) => path.length < 100).join(' ') || 'orrery inspect'
       if (flags.playground !== undefined) {
@@ -65,6 +67,14 @@ export const inspectCommand = () =>
     })
 
 const isTestOrRecording = (path: string): boolean => isModulePath(splitTestName(path).file) || isRecordingArgument(path)
+
+function rejectUnusedInputFlags(command: CommandUnknownOpts, paths: readonly string[], flags: ConfigFlag): void {
+  if (paths.some(isRecordingArgument)) rejectFlags(command, INPUT_FLAG_NAMES, 'cannot change a recorded run; remove it')
+  if (!paths.every(isTestOrRecording) || hasConfiguredManifests(flags)) return
+  // `--namespace` is also the default namespace of a scenario.
+  const unused = INPUT_FLAG_NAMES.filter((name) => name !== 'namespace' || paths.length === 0)
+  rejectFlags(command, unused, 'needs manifests to apply')
+}
 
 async function inspectTestOrRecording(
   title: string,
@@ -91,7 +101,7 @@ async function writePlayground(
   options: Partial<ResolvedClusterOptions>,
   flags: InputFlags & ConfigFlag,
 ): Promise<void> {
-  if (paths.length === 0) {
+  if (paths.length === 0 && !hasConfiguredManifests(flags)) {
     if (Object.keys(options).length > 0)
       throw new InvalidInputError('with --playground, cluster options need manifests or a scenario')
     writeOutputFile(file, await renderPlaygroundPage(recordWalkthroughs()), 'html')
@@ -113,11 +123,12 @@ async function inspectLiveCluster(
   options: Partial<ResolvedClusterOptions>,
   { port, ...flags }: InputFlags & ConfigFlag & { readonly port: number },
 ): Promise<InspectorServer> {
-  const cluster = createCluster({ ...withConfig(options, flags.loadedConfig), strict: false })
+  const configured = withConfig(options, flags.loadedConfig)
+  const input = loadNamedOrConfiguredManifests(expandInputPaths(paths), getConfiguredProfile(configured), flags)
+  const cluster = createClusterForManifests({ ...configured, strict: false }, input)
   const inspector = new LiveInspector(cluster)
-  const input = loadManifestPaths(paths, cluster.reader.profile, flags)
-  applyManifestInput(cluster, input)
-  warnAboutMissingObjects(cluster, input)
+  applyForExplanation(cluster, input)
+  printMissingObjects(cluster)
   cluster.system.discardRecording()
   const server = await startInspectorServer(await renderLivePage(title), port, inspector)
   inspector.clock = new LiveClock(cluster.system, {

@@ -1,10 +1,17 @@
 /** `orrery tools rules`: prints the rules that kube-proxy has written on a node. */
-import { createCluster } from '#runtime/cluster/create'
 import { awaitReadiness } from '#runtime/cluster/waits/readiness'
 import { InvalidInputError } from '../common/errors.ts'
-import { applyManifestInput } from '../input/apply-manifests.ts'
+import { applyManifestInput, createClusterForManifests } from '../input/apply-manifests.ts'
 import { getConfiguredProfile } from '../input/config.ts'
-import { createCommandWithFullClusterFlags, toClusterOptions, toConfiguredOptions } from '../input/options.ts'
+import {
+  addFlags,
+  createCommandWithFullClusterFlags,
+  createInputFlags,
+  INPUT_FLAG_NAMES,
+  rejectFlags,
+  toClusterOptions,
+  toConfiguredOptions,
+} from '../input/options.ts'
 import { printDocument } from '../output/terminal.ts'
 import { printWarnings } from '../output/warnings.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
@@ -16,16 +23,17 @@ const UNREADY_ADVICE = {
 }
 
 export const rulesCommand = () =>
-  createCommandWithFullClusterFlags('rules')
+  addFlags(createCommandWithFullClusterFlags('rules'), createInputFlags())
     .argument('<node>', 'name of the node, for example node-1')
     .argument(
       '[paths...]',
       'manifests to apply to a new simulated cluster; without manifests or cluster options, the command asks a running orrery serve',
     )
     .option('--kubeconfig <file>', 'kubeconfig of orrery serve (default: $KUBECONFIG, otherwise orrery.kubeconfig)')
-    .action(async (node, paths, { kubeconfig, ...flags }) => {
+    .action(async (node, paths, { kubeconfig, ...flags }, command) => {
       const hasClusterFlags = typeof flags.config === 'string' || Object.keys(toClusterOptions(flags)).length > 0
       if (paths.length === 0 && !hasClusterFlags) {
+        rejectFlags(command, INPUT_FLAG_NAMES, 'needs manifests to apply')
         const { rules } = await postToControlApi<{ rules: string }>(
           resolveKubeconfigPath(kubeconfig),
           '/orrery/rules',
@@ -36,13 +44,17 @@ export const rulesCommand = () =>
       }
       if (kubeconfig !== undefined)
         throw new InvalidInputError('--kubeconfig cannot be combined with manifests or cluster flags')
-      const { manifests, scenarios } = await loadInputFiles(paths, getConfiguredProfile(toConfiguredOptions(flags)))
+      const { scenarios, ...input } = await loadInputFiles(
+        paths,
+        getConfiguredProfile(toConfiguredOptions(flags)),
+        flags,
+      )
       if (scenarios.length > 0)
         throw new InvalidInputError(
           'orrery tools rules takes only manifests; in a scenario, use cluster.proxyRules(node)',
         )
-      const cluster = createCluster(toConfiguredOptions(flags))
-      applyManifestInput(cluster, { manifests })
+      const cluster = createClusterForManifests(toConfiguredOptions(flags), input)
+      applyManifestInput(cluster, input)
       printWarnings(awaitReadiness(cluster).problems, UNREADY_ADVICE)
       // The last endpoints reach the rules after the EndpointSlice controller's delay and kube-proxy's sync period.
       cluster.run('5s')

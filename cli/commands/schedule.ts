@@ -23,7 +23,7 @@ import { resolveSchedulerConfiguration } from '#runtime/cluster-state/options/sc
 import { toSimulatorAssumption } from '#runtime/cluster-state/queries/assumptions'
 import { detectGatedFieldsInDump, detectOtherDumpRelease } from '#runtime/cluster-state/topology/dump'
 import { InvalidInputError } from '../common/errors.ts'
-import { findDefaultConfigFile, loadConfig } from '../input/config.ts'
+import { findDefaultConfigFile, readConfigFile } from '../input/config.ts'
 import { loadClusterDump, loadManifestPaths, readTextFile } from '../input/manifests.ts'
 import { addVersionFlags, toConfiguredOptions } from '../input/options.ts'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
@@ -49,7 +49,8 @@ export const scheduleCommand = () =>
     .action(async (flags) => {
       const { config } = flags
       const isModule = typeof config === 'string' && /\.([cm]?[jt]s|[jt]sx)$/.test(config)
-      const loadedConfig = config === false ? undefined : await loadConfig(isModule ? config : findDefaultConfigFile())
+      const file = config !== false && (isModule ? config : findDefaultConfigFile())
+      const loadedConfig = file ? await readConfigFile(file) : undefined
       const options = resolveClusterOptions(toConfiguredOptions({ ...flags, loadedConfig }))
       const profiles = loadSchedulerProfiles(options, isModule || typeof config !== 'string' ? undefined : config)
       const explanations = explainSchedulingFromFiles(flags.cluster, flags.pod, profiles, resolveFeatures(options))

@@ -16,7 +16,7 @@ import type { HelmOptions } from '../helm/render.ts'
 import { getOutputRedactor, registerManifestWithFilter } from '../output/filter.ts'
 import { isStandardInput, loadManifestPaths } from './manifests.ts'
 
-const toFilePath = (path: ManifestPath): string => (path instanceof URL ? fileURLToPath(path) : path)
+export const toFilePath = (path: ManifestPath): string => (path instanceof URL ? fileURLToPath(path) : path)
 
 /** @throws {InvalidInputError} When a path is missing or a manifest is malformed. */
 export function loadTestManifests(

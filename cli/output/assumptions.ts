@@ -1,4 +1,5 @@
 /** Reports what the simulator had to assume about features that it does not model, and enforces `--strict`. */
+import { groupBy } from '#actor-model/base/collections'
 import { getSimulatorAssumptionKey, type SimulatorAssumption } from '#api/assumptions/assumption'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { parseWarningId, WARNINGS } from '#runtime/cluster/config/warnings'
@@ -7,6 +8,7 @@ import {
   formatSimulationGapOccurrence,
   formatSimulatorAssumptions,
   isMissingAddress,
+  isShownOnPass,
   isUnmodelledBehaviour,
 } from '#runtime/cluster-state/queries/assumptions'
 import { createDiagnostic, type Verdict, type Warning } from '#runtime/testing/engine/verdict'
@@ -60,6 +62,21 @@ export function formatAssumptionSummary(
   const images = assumptions.filter(({ feature }) => feature === 'unknown-image')
   const others = assumptions.filter(({ feature }) => feature !== 'unknown-image')
   return [heading, ...formatSimulatorAssumptions(others), ...formatUnknownImages(images)]
+}
+
+/** Formats one line for each kind of assumption: the objects that it concerns, and the start of its text. */
+export function formatBriefAssumptions(assumptions: readonly SimulatorAssumption[]): readonly string[] {
+  if (assumptions.length === 0) return []
+  const heading = `${colorize('yellow', formatAssumptionHeading(assumptions))}; for details and how to change them, add --verbose`
+  const lines = groupBy(assumptions, ({ feature }) => feature).map((uses) => {
+    const [{ category, assumed, feature, object }] = uses
+    // The first sentence often only describes the situation, and the second what the simulator made of it.
+    const sentences = assumed.split(/(?<=\.) (?=[A-Z`])/).slice(0, 2)
+    const otherCount = new Set(uses.map((use) => use.object)).size - 1
+    const objects = otherCount === 0 ? object : `${object} and ${otherCount} more`
+    return `  ${category}: ${objects}: ${sentences.join(' ')} [${feature}]`
+  })
+  return [heading, ...lines]
 }
 
 const MAX_NAMED_IMAGES = 5
@@ -120,7 +137,7 @@ export class TestNoteSelector {
 
   /**
    * Keeps all notes of a test that has not passed. A pass keeps the warnings about its own code, and the other warnings
-   * and unmodelled behaviour that are new to its file.
+   * and the assumptions of `isShownOnPass` that are new to its file.
    */
   select(verdict: Notes, { file, operatorCommand }: NoteSource): Omit<Notes, 'ok'> {
     if (file !== this.file) this.shown.clear()
@@ -131,7 +148,7 @@ export class TestNoteSelector {
       return !wasShown || !verdict.ok
     }
     const assumptions = listRelevantAssumptions(verdict)
-      .filter((each) => !verdict.ok || isUnmodelledBehaviour(each))
+      .filter((each) => !verdict.ok || isShownOnPass(each))
       .filter((each) => isNew(getSimulatorAssumptionKey(each)))
     // The later cases of a model come without the warnings that an earlier one has printed.
     for (const each of verdict.assumptions)

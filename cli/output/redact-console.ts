@@ -1,5 +1,6 @@
 /** Removes Secret values from what a test's own code prints. */
 import { format, inspect } from 'node:util'
+import { Emitter } from '#runtime/actor-system/observation/observers'
 
 /** How each method turns its arguments into text. The other methods, such as `table` and `trace`, call one of these. */
 const FORMATTERS = {
@@ -11,6 +12,9 @@ const FORMATTERS = {
   dirxml: format,
   dir: inspect,
 }
+
+/** Emits just before a test's own code prints, so that a command can first print what it has held back. */
+export const beforeTestPrints = new Emitter<[]>()
 
 const wrappers = new WeakSet<object>()
 
@@ -29,6 +33,7 @@ export function redactConsole(findRedactor: () => { redactText(text: string): st
       apply(target, receiver, values) {
         const redactor = findRedactor()
         if (redactor === undefined) return Reflect.apply(target, receiver, values)
+        beforeTestPrints.emit()
         const text: string = Reflect.apply(formatter, undefined, values)
         const redacted = redactor.redactText(text)
         return Reflect.apply(target, receiver, redacted === text ? values : [redacted])

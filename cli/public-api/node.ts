@@ -13,13 +13,17 @@ import { toLoadedObject } from '#manifests/loaded-objects'
 import type { ApiObject } from '#protocol/objects'
 import { Simulation } from '#runtime/actor-system/simulation/simulation'
 import type { Cluster } from '#runtime/cluster/cluster'
+import { CONFIGURED_WARNINGS } from '#runtime/cluster/config/warnings'
 import { clusterSchema } from '#runtime/cluster/create'
 import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import type { RecordedTrace } from '#runtime/inspection/trace/trace'
 import { enableHelm } from '../helm/program.ts'
 import type { HelmOptions } from '../helm/render.ts'
+import { getConfiguredProfile, readConfigInFolder, withConfig } from '../input/config.ts'
+import { loadNamedOrConfiguredManifests } from '../input/configured-manifests.ts'
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
-import { loadTestManifests } from '../input/test-manifests.ts'
+import { loadTestManifests, toFilePath } from '../input/test-manifests.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 import { enableSimulationNotice } from '../testing/real-cluster/simulation-notice.ts'
 
@@ -54,6 +58,8 @@ const loadOptionsSchema = v.optional(
     allowRemote: v.optional(booleanSchema),
   }),
 )
+const { apiVersions, enableHelm: helmPermission, allowRemote } = loadOptionsSchema.wrapped.entries
+const configOptionsSchema = v.optional(closedObject({ apiVersions, enableHelm: helmPermission, allowRemote }))
 const reportOptionsSchema = v.optional(closedObject({ title: v.optional(stringSchema) }))
 
 /**
@@ -81,6 +87,47 @@ export async function loadManifests(
   const namespace = options.namespace ?? (clusterNamespace === 'default' ? undefined : clusterNamespace)
   const manifests = loadTestManifests([paths].flat(), profile, { ...helmOptions, namespace })
   return manifests.map((manifest) => toLoadedObject(manifest, namespace))
+}
+
+/** The result of `loadConfig`: cluster options, in which the manifests are objects. */
+export interface ConfiguredOptions extends ClusterOptions {
+  /** The objects of the config file's `manifests`. Absent if the file names none. */
+  readonly manifests?: readonly ApiObject[]
+}
+
+/**
+ * Reads the config file in a folder, such as `orrery.config.yaml`, and the manifests that it names. Returns cluster
+ * options for `scenarioTest`, for a model's `cluster` option, or for `createCluster`. A scenario or a model with these
+ * options also takes the file's `warnings` as its defaults. See docs/guides/your-application.md.
+ *
+ * @param folder The folder of the config file. Its parent folders are not searched.
+ * @param loadOptions The options of `loadManifests` that a config file cannot set. Default: none.
+ * @throws {InvalidInputError} When the folder has no config file, or the file or a manifest is invalid. The message
+ *   gives the file and line.
+ * @example
+ * const app = await loadConfig(import.meta.dirname)
+ * scenarioTest('the application starts', { ...app, nodes: 5 }, ({ waitForReady }) => {
+ *   waitForReady()
+ * })
+ */
+export async function loadConfig(
+  folder: string | URL,
+  loadOptions: Pick<HelmOptions, 'allowRemote' | 'enableHelm' | 'apiVersions'> = {},
+): Promise<ConfiguredOptions> {
+  checkArguments('loadConfig(folder, options)', arguments, [pathSchema, configOptionsSchema])
+  const config = await readConfigInFolder(toFilePath(folder))
+  const { namespace, provided } = config.application
+  const { warnings } = config.values
+  const options = {
+    ...withConfig({}, config),
+    ...(warnings && { [CONFIGURED_WARNINGS]: warnings }),
+    ...(namespace && { namespace }),
+    ...(provided && { provided }),
+  }
+  const flags = { ...loadOptions, loadedConfig: config, needsWholeChart: true }
+  const { manifests } = loadNamedOrConfiguredManifests(new Map(), getConfiguredProfile(options), flags)
+  if (manifests.length === 0) return options
+  return { ...options, manifests: manifests.map((manifest) => toLoadedObject(manifest, namespace)) }
 }
 
 /**

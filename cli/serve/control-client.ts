@@ -6,6 +6,11 @@ import { json } from 'node:stream/consumers'
 import { InvalidInputError } from '../common/errors.ts'
 import { readKubeconfig, selectKubeconfig } from './kubeconfig.ts'
 
+/** Thrown when no `orrery serve` answers at the address of a kubeconfig, which may have outlived its server. */
+export class UnreachableServerError extends InvalidInputError {
+  override name = 'UnreachableServerError'
+}
+
 /**
  * POSTs JSON to a running `orrery serve` and returns the parsed response.
  *
@@ -35,7 +40,7 @@ export async function postToControlApi<T>(
     return result
   } catch (error) {
     if (error instanceof InvalidInputError) throw error
-    throw new InvalidInputError(
+    throw new UnreachableServerError(
       `${server}: ${(error as Error).message}; is orrery serve running there, and did it write ${kubeconfig}?`,
     )
   }

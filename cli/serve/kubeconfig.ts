@@ -92,9 +92,12 @@ export function readKubeconfig(file: string): KubeconfigCredentials {
   }
 }
 
+export const hasOrreryCluster = (file: string): boolean =>
+  existsSync(file) && (loadKubeconfig(file).clusters ?? []).some(isOrreryEntry)
+
 /** Returns the first of the files that defines the cluster `orrery`, or else the first file. */
 export const selectKubeconfig = (files: readonly string[]): string | undefined =>
-  files.find((file) => existsSync(file) && loadKubeconfig(file).clusters?.some(isOrreryEntry)) ?? files[0]
+  files.find(hasOrreryCluster) ?? files[0]
 
 function loadKubeconfig(file: string): Config {
   if (!existsSync(file))

@@ -190,17 +190,11 @@ export function listVolumeWriteGaps(
 
 /** Reports a success that the real server may not give. The client reports that it has read an unknown body. */
 export function listResponseGaps(
-  { program: { webServer } }: Container,
-  port: number,
   request: WebRequest | undefined,
   { isAssumed, skippedWrite }: WebResponse,
 ): readonly ContainerSimulationGap[] {
   if (skippedWrite !== undefined) return [{ feature: 'skipped-write', detail: skippedWrite }]
   if (!isAssumed) return []
-  if (webServer !== undefined && port !== webServer.port)
-    return [
-      { feature: 'unknown-response', detail: `port ${port}, although the image listens only on ${webServer.port}` },
-    ]
   if (!request?.isProbe || request.target === '/') return []
   return [{ feature: 'unknown-response', detail: `a probe of ${request.target.split('?', 1)[0]}` }]
 }
@@ -213,6 +207,13 @@ export const describePortAssumption = (port: number, state: 'open' | 'closed'): 
 export function listPortGaps({ config, network, program }: Container, port: number): readonly ContainerSimulationGap[] {
   const { serves, toolsOnly } = program.behaviour
   if (toolsOnly || program.profile.serves !== undefined || program.role !== undefined) return []
+  const { webServer } = program
+  const isDeclared = config.ports.some(({ containerPort }) => containerPort === port)
+  if (webServer !== undefined && port !== webServer.port && isDeclared) {
+    const state = serves?.some((served) => served.port === port) ? 'open' : 'closed'
+    const detail = `${describePortAssumption(port, state)}; the image listens on ${webServer.port}`
+    return [{ feature: 'web-server-port', detail }]
+  }
   const known = [
     ...(network?.ports ?? []),
     ...config.ports.map(({ containerPort }) => containerPort),

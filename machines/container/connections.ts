@@ -66,7 +66,7 @@ export function handleConnection(
   const [change, outcome, effects] = connectToProgram(context, port, request, clock)
   if (typeof outcome === 'string') return [change, outcome, effects]
   const response = request?.method === 'HEAD' ? { ...outcome, body: '' } : outcome
-  const notes = recordContainerSimulationGap(context.config, listResponseGaps(context, port, request, response))
+  const notes = recordContainerSimulationGap(context.config, listResponseGaps(request, response))
   return [change, response, [...effects, ...notes]]
 }
 

@@ -154,7 +154,10 @@ function describeWebServer(
   }
   const webServer = profile.serves === undefined ? findStockServer(launch) : undefined
   if (webServer === undefined) return {}
+  // A `containerPort` opens nothing, and no variable changes the port of these images.
+  const hasOnlyDefaultPort = launch.config.origin?.hasCompanion !== true
   return {
+    ...(hasOnlyDefaultPort && { behaviour: { ...behaviour, serves: [{ port: webServer.port }] } }),
     webServer: { ...webServer, isClusterPartial: behaviour.assumesPartialCluster },
     ...(mayFail && { exclusivePort: webServer.port }),
   }

@@ -15,7 +15,7 @@ export function requireCheckableOptions(options: ClusterOptions = {}): void {
   )
     throw new UsageError('a manifest check needs nodes with kubelets, and no fake nodes')
   if (ready === false) throw new UsageError('a manifest check needs a cluster that has booted; remove `ready: false`')
-  const setupOption = findSetupOption(options)
+  const setupOption = findSetupOption({ ...options, provided: undefined })
   if (setupOption !== undefined)
     throw new UsageError(
       `a manifest check installs the manifests itself, so remove cluster.${setupOption}. Write checkManifests(manifests, { namespace }).`,

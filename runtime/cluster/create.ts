@@ -45,7 +45,6 @@ import {
   type ClusterOptions,
   InvalidOptionsError,
   type ResolvedClusterOptions,
-  resolveClusterOptions,
   toSystemTimes,
 } from '#runtime/cluster-state/options/options'
 import { toOptionsKey } from '#runtime/cluster-state/options/options-key'
@@ -69,6 +68,8 @@ import {
 } from '#runtime/cluster-state/topology/topology'
 import { emitInspectionEvents, type InspectionObserver } from '#runtime/inspection/recording/xstate-events'
 import { Cluster } from './cluster.ts'
+import { noteConfiguredWarnings } from './config/warnings.ts'
+import { resolveWithAddOns } from './install/add-ons.ts'
 import { setUpCluster } from './install/set-up.ts'
 import { findRedirect, simulationStarts } from './real-connection/redirect.ts'
 import { assertKnownImplementations } from './statecharts/machine-variant.ts'
@@ -108,6 +109,7 @@ const inspectOptionSchema = v.optional(
  * @throws {InvalidOptionsError} When an option is unknown or invalid.
  * @throws {WaitTimeoutError} When the nodes do not become Ready.
  * @throws {InvalidManifestError} When a path in the option `manifests` is missing, or a manifest is malformed.
+ * @throws {UsageError} With the option `provided`, when the manifests need an object or a key that nothing has.
  * @throws {KubectlError} When the API server rejects an object of the option `manifests`.
  * @example
  * const cluster = createCluster({ nodes: 3, manifests: 'k8s/' })
@@ -125,6 +127,7 @@ export function createCluster(
   ])
   const { inspect, ...clusterOptions } = options
   const cluster = bootCluster(clusterOptions, { inspect, sink, beforeBoot })
+  noteConfiguredWarnings(cluster, options)
   setUpCluster(cluster, clusterOptions)
   return cluster
 }
@@ -142,7 +145,7 @@ interface BootObservers {
  * @internal
  */
 export function bootCluster(options: ClusterOptions, { inspect, sink, beforeBoot }: BootObservers = {}): Cluster {
-  const resolved = resolveClusterOptions(options)
+  const resolved = resolveWithAddOns(options)
   const redirect = findRedirect()
   if (redirect !== undefined) return redirect.createCluster(options) as Cluster
   simulationStarts.emit()

@@ -26,8 +26,10 @@ import {
   resolveCheckSettings,
 } from '#runtime/cluster/config/check-settings'
 import { createCluster } from '#runtime/cluster/create'
+import { inferAddOns } from '#runtime/cluster/install/add-ons'
 import { ManifestRejectedError } from '#runtime/cluster/install/apply-objects'
 import type { ApplyOptions } from '#runtime/cluster/install/install'
+import { supplyProvidedObjects } from '#runtime/cluster/install/provided'
 import { listUnusedManifests } from '#runtime/cluster/install/prune'
 import { InvalidManifestError, readApplication } from '#runtime/cluster/install/read-manifests'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
@@ -74,7 +76,7 @@ import type {
 export interface CheckManifestsOptions extends CheckSettings, Omit<ApplyOptions, 'within'> {
   /**
    * The cluster to deploy to. By default it has three nodes in three zones, and metrics-server if your manifests have a
-   * HorizontalPodAutoscaler.
+   * HorizontalPodAutoscaler. It takes `provided`, but neither `namespace` nor `manifests`.
    */
   readonly cluster?: ClusterOptions
   /**
@@ -132,13 +134,15 @@ export class ManifestCheck {
    */
   constructor(
     manifests: Manifests,
-    { cluster, file, namespace, assumeMissing, base, ...settings }: CheckManifestsOptions = {},
+    { cluster: given, file, namespace, assumeMissing, base, ...settings }: CheckManifestsOptions = {},
     loaded: LoadedChange = {},
   ) {
     this.settings = resolveCheckSettings(settings)
-    requireCheckableOptions(cluster)
+    requireCheckableOptions(given)
+    // The provided objects are installed with each version of the manifests, and not at the boot.
+    const { provided, ...cluster } = given ?? {}
     const input = readInput(manifests, { cluster, file, namespace, base }, loaded)
-    const environment = prepareEnvironment(input, assumeMissing)
+    const environment = prepareEnvironment(input, assumeMissing, provided)
     const { deployed, clusterOptions } = deployVersions(input, environment, this.settings)
     this.assumptions = environment.supplies?.assumptions ?? []
     this.absentNodes = describeAbsentNodes(environment.empty, input.base?.manifests, input.installed)
@@ -261,10 +265,10 @@ function readInput(
   const upgraded = loaded.upgraded ? readApplication(loaded.upgraded, parser, { file, namespace }) : undefined
   const { baseProblems, needs } = loaded
   const previous = baseProblems ? { manifests: [], problems: baseProblems } : readBase(base, parser, namespace)
-  const kinds = new Set([...installed, ...(previous?.manifests ?? [])].map(({ object }) => object.kind))
+  const { metricsServer = false } = inferAddOns(cluster ?? {}, [...installed, ...(previous?.manifests ?? [])])
   const clusterOptions: ClusterOptions = {
     ...(getNodesFromClusterDump(parser.options.objects).size === 0 && { zones: 3 }),
-    metricsServer: kinds.has('HorizontalPodAutoscaler'),
+    metricsServer,
     ...cluster,
     ...(isAutoscaled(parser) && { autoscalerSettings: { ...cluster?.autoscalerSettings, ...NO_SCALE_DOWN } }),
     images: [BROKEN_IMAGE, ...parser.options.images, FALLBACK_PROFILE],
@@ -278,17 +282,24 @@ interface Environment {
   readonly empty: Cluster
   readonly clusterOptions: ClusterOptions
   readonly assumeMissing: boolean | undefined
+  readonly provided: ClusterOptions['provided']
   /** What the base needs and lacks. */
   readonly supplies?: ReturnType<typeof planPlaceholders>
 }
 
 /** The second stage: boots the cluster, and plans the objects, keys and node labels that are supplied. */
-function prepareEnvironment(input: CheckInput, assumeMissing: boolean | undefined): Environment {
+function prepareEnvironment(
+  input: CheckInput,
+  assumeMissing: boolean | undefined,
+  provided: ClusterOptions['provided'],
+): Environment {
   const { installed, upgraded = [], base, clusterOptions } = input
-  const plain = { empty: bootForCheck(clusterOptions), clusterOptions, assumeMissing }
+  const plain = { empty: bootForCheck(clusterOptions), clusterOptions, assumeMissing, provided }
   const areNeedsKnown = base !== undefined && (base.problems.length === 0 || base.needs !== undefined)
   if (!areNeedsKnown) return plain
-  const supplies = planPlaceholders(base, [...installed, ...upgraded], plain.empty, assumeMissing)
+  const platform = provided === undefined ? plain.empty : plain.empty.fork()
+  if (provided !== undefined) supplyProvidedObjects(platform, provided, installed, undefined)
+  const supplies = planPlaceholders(base, [...installed, ...upgraded], platform, { assumeMissing, provided })
   const environment = { ...plain, supplies }
   return supplies.nodeOptions ? rebootWith(environment, supplies.nodeOptions) : environment
 }
@@ -330,7 +341,8 @@ function createDeployer(
     shouldStopWaiting?: ShouldStopWaiting,
   ): DeployedApplication {
     const adapted = adaptManifests(environment, manifests)
-    const deployed = deployApplication(environment.empty.fork(), adapted, settings, supplied, shouldStopWaiting)
+    const options = { ...supplied, provided: environment.provided }
+    const deployed = deployApplication(environment.empty.fork(), adapted, settings, options, shouldStopWaiting)
     return { ...deployed, redeploy: deploy }
   }
 }

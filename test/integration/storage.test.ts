@@ -360,6 +360,7 @@ describe('cloud disks', () => {
     expect(cluster.why('pod/c').lines.map(({ text }) => text)).toContain(
       'the volume of PersistentVolumeClaim default/data can be used only on node-1, node-3',
     )
+    expect(JSON.stringify(cluster.why('pod/c').lines)).not.toContain('`cloud` option')
     expect(events(cluster, 'ProvisioningFailed').join()).toContain('Volume capabilities not supported')
     expect((cluster.get('persistentvolumes') as readonly PersistentVolume[]).map(({ spec }) => spec)).toMatchObject([
       { storageClassName, capacity: { storage: '1Gi' }, csi: { volumeHandle: expect.stringMatching(handle) } },
@@ -393,4 +394,22 @@ describe('cloud disks', () => {
     expect(pods(cluster).filter(({ status }) => status?.phase === 'Running')).toHaveLength(8)
     expect(events(cluster, 'FailedScheduling').join()).toContain('exceed max volume count')
   })
+})
+
+test.each([
+  ['standard', 'node-2', true],
+  ['own', 'node-2', false],
+  ['standard', 'a-missing-node', false],
+])('a pod with a local volume of the class %s that asks for %s gets a hint about cloud: %s', (name, node, hasHint) => {
+  const cluster = createCluster({ nodes: 2 })
+  cluster.apply(
+    '{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: own}, provisioner: rancher.io/local-path, volumeBindingMode: WaitForFirstConsumer}',
+  )
+  cluster.apply([claim({ storageClassName: name })])
+  append(cluster, 'a', 'node-1')
+  cluster.apply([pod('b', node, 'true')])
+  cluster.run('2s')
+  const text = JSON.stringify(cluster.why('pod/b').lines)
+  expect(text).toContain('can be used only on node-1')
+  expect(text.includes('`cloud` option')).toBe(hasHint)
 })

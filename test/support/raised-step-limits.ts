@@ -28,6 +28,12 @@ const RECORDING = 'The replay lasts as long as the recording of the real cluster
 
 export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   {
+    file: 'test/integration/cli/init/verdicts.test.ts',
+    tests: /the tests pass/,
+    steps: 90_000,
+    reason: 'The test runs a whole generated project: a trial, three scenarios and the paths of a model.',
+  },
+  {
     file: 'docs/examples/bugs/bugs.test.ts',
     tests: /finds kubernetes#|missed-event exposes/,
     steps: 110_000,

@@ -4,11 +4,11 @@ import { isDeepStrictEqual } from 'node:util'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { findProgram, getCodeHash } from '#protocol/program-registry'
 import type { Recording } from '#runtime/actor-system/replay/record'
-import { createCluster } from '#runtime/cluster/create'
 import { createDiagnostic, createWarning, judge, type Verdict } from '#runtime/testing/engine/verdict'
 import { runSearch } from '#runtime/testing/search/search'
 import { InvalidInputError } from '../../common/errors.ts'
 import { digestRelease } from '../../helm/answers.ts'
+import { createClusterForManifests } from '../../input/apply-manifests.ts'
 import { type Config, restoreConfigCode } from '../../input/config.ts'
 import {
   describeNodeVersionChange,
@@ -100,7 +100,8 @@ async function runAgain(
 ): Promise<RepeatedTest | undefined> {
   switch (test.kind) {
     case 'readiness': {
-      const run = runReadinessTest(createCluster(restoreConfigCode(test.options, config)), test.input, test.flags)
+      const cluster = createClusterForManifests(restoreConfigCode(test.options, config), test.input)
+      const run = runReadinessTest(cluster, test.input, test.flags)
       return { verdict: run.verdict, checked: run.checked, recording: recordReadinessRun(run, test.input, test.flags) }
     }
     case 'model': {

@@ -12,7 +12,7 @@
 
 import { groupBy } from '#actor-model/base/collections'
 import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
-import { isUnmodelledBehaviour } from '#runtime/cluster-state/queries/assumptions'
+import { isShownOnPass } from '#runtime/cluster-state/queries/assumptions'
 import { runTaskAsync } from '#runtime/testing/engine/task'
 import { addWarnings, createDiagnostic, type Diagnostic, judge, type Verdict } from '#runtime/testing/engine/verdict'
 import { formatModelCoverage } from '#runtime/testing/graph/coverage'
@@ -357,7 +357,7 @@ function createOutcomePrinter(flags: ScenarioCheckFlags) {
     const { assumptions, warnings } = flags.verbose ? outcome : noteSelector.select(outcome, scenario)
     const hasFailed = outcome.status === 'failed'
     const assumptionLines = [...formatAssumptionSummary(assumptions, { hasFailed, isVerbose: flags.verbose })]
-    const hasUnlistedAssumptions = outcome.ok && !flags.verbose && !outcome.assumptions.every(isUnmodelledBehaviour)
+    const hasUnlistedAssumptions = outcome.ok && !flags.verbose && !outcome.assumptions.every(isShownOnPass)
     if (hasUnlistedAssumptions && !filesWithAssumedLine.has(scenario.file)) {
       filesWithAssumedLine.add(scenario.file)
       assumptionLines.push(ASSUMED_SOFTWARE_LINE)

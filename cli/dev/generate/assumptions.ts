@@ -13,6 +13,7 @@ const SUBJECTS: Readonly<Record<string, readonly SimulationGapId[]>> = {
     'unknown-program',
     'unknown-response',
     'undeclared-port',
+    'web-server-port',
     'built-in-profile',
     'invalid-profile',
     'late-profile',
@@ -67,6 +68,7 @@ const SUBJECTS: Readonly<Record<string, readonly SimulationGapId[]>> = {
   ],
   'Your manifests': [
     'placeholder',
+    'inferred-add-on',
     'written-object',
     'supplied-setting',
     'missing-crd',

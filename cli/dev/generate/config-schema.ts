@@ -17,11 +17,10 @@ const CODE_OPTIONS: readonly (keyof ResolvedClusterOptions)[] = [
   'permitPlugins',
 ]
 
-/** The cluster options that a config file lacks. */
-const SETUP_OPTIONS = ['namespace', 'manifests']
+/** It describes `manifests` and `namespace` too, and takes precedence over the cluster options of these names. */
+const CONFIG_SOURCE = 'runtime/cluster/config/config.ts'
 
 const SOURCES = [
-  'runtime/cluster/config/config.ts',
   'runtime/cluster-state/options/schema.ts',
   'runtime/cluster-state/options/node-options.ts',
   'runtime/cluster/config/check-settings.ts',
@@ -54,8 +53,7 @@ function readDocComment(node: ts.Node): string {
 
 /** Adds descriptions to an object schema from each source whose keys it contains. Sources with more keys win. */
 function addDescriptions({ properties = {} }: JsonSchema, sources: readonly Descriptions[]): void {
-  const isKnown = (key: string): boolean => key in properties || SETUP_OPTIONS.includes(key)
-  const matching = sources.filter((source) => [...source.keys()].every(isKnown))
+  const matching = sources.filter((source) => [...source.keys()].every((key) => key in properties))
   for (const source of matching.sort((a, b) => a.size - b.size))
     for (const [key, description] of source)
       if (description !== '') Object.assign(properties[key] ?? {}, { description })
@@ -63,11 +61,16 @@ function addDescriptions({ properties = {} }: JsonSchema, sources: readonly Desc
 
 export function renderConfigSchema(): string {
   const sources = SOURCES.flatMap(readDescriptions)
+  const ownSources = readDescriptions(CONFIG_SOURCE)
   const { $schema, ...schema } = toJsonSchema(configSchema, {
     typeMode: 'input',
     // Predicates have no equivalent, so the JSON Schema accepts some values that the CLI rejects.
     errorMode: 'ignore',
-    overrideSchema: ({ jsonSchema }) => void addDescriptions(jsonSchema, sources),
+    overrideSchema: ({ jsonSchema }) => {
+      addDescriptions(jsonSchema, sources)
+      addDescriptions(jsonSchema, ownSources)
+      return undefined
+    },
   })
   for (const name of CODE_OPTIONS) delete schema.properties?.[name]
   delete (schema.properties?.['check'] as JsonSchema).properties?.['customExperiments']

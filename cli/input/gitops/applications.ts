@@ -8,6 +8,7 @@ import {
 } from '#manifests/applications'
 import { type ManifestText, readManifestTexts } from '#manifests/manifests'
 import type { LocatedManifest } from '#manifests/problems'
+import { withVariableHint } from '#manifests/variables'
 import type { ApiObject } from '#protocol/objects'
 import { isInside } from '../../common/confine.ts'
 import { InvalidInputError } from '../../common/errors.ts'
@@ -18,6 +19,7 @@ import { readDefinitions } from './definitions.ts'
 import { fluxHelmRelease } from './flux-helm-release.ts'
 import { fluxKustomization } from './flux-kustomization.ts'
 import { digestFiles } from './repository.ts'
+import { describeUnknownValues } from './substitute.ts'
 import type { Definition, RenderContext, Renderer, Rendering } from './types.ts'
 
 const unsupportedGeneratorRenderer: Renderer = {
@@ -197,20 +199,32 @@ export class ApplicationTree {
       const paths = this.listTargets([application], context.definitions)
       if (!isInsideAny(file, paths)) this.coveredPaths.push(...paths)
       const failed = { ...part, texts: [], paths }
+      const reason = withFluxVariableHint(error, application)
       if (error instanceof UnavailableSourceError) {
         const content = paths.length > 0 && { [UNREAD_CONTENT_ANNOTATION]: digestFiles(file, paths) }
-        return { ...failed, renderingAnnotations: { [NOT_RENDERED_ANNOTATION]: error.message, ...content } }
+        return { ...failed, renderingAnnotations: { [NOT_RENDERED_ANNOTATION]: reason, ...content } }
       }
-      const located = new InvalidInputError(`${file}:${line}: ${id} cannot be rendered: ${error.message}`)
+      const located = new InvalidInputError(`${file}:${line}: ${id} cannot be rendered: ${reason}`)
       return { ...failed, renderingAnnotations: { [NOT_RENDERED_ANNOTATION]: 'it does not load' }, error: located }
     }
   }
 
   /** Throws `UnavailableSourceError` if placeholders for unknown values make objects invalid, as in a number field. */
-  private requireValid({ texts, unknownValues = [] }: Rendering): void {
+  private requireValid(rendering: Rendering): void {
+    const { texts, unknownValues = [] } = rendering
     if (unknownValues.length > 0 && readManifestTexts(texts, this.context.profile).problems.length > 0)
-      throw new UnavailableSourceError(`its objects are not valid without ${unknownValues.join(', ')}`)
+      throw new UnavailableSourceError(`its objects are not valid without ${describeUnknownValues(rendering)}`)
   }
+}
+
+/** A variable in a Flux object, such as the version of a chart, is substituted by the Kustomization that installs it. */
+function withFluxVariableHint(error: InvalidInputError, { type, object }: Definition): string {
+  if (!type.endsWith('.toolkit.fluxcd.io')) return error.message
+  // Patches rightly contain variables. So do Helm values, which can break a chart but cannot make it unavailable.
+  const ignoredFields = ['patches', 'postRenderers', 'postBuild']
+  if (error instanceof UnavailableSourceError) ignoredFields.push('values')
+  const fields = Object.entries(object.spec ?? {}).filter(([name]) => !ignoredFields.includes(name))
+  return withVariableHint(error.message, JSON.stringify(fields))
 }
 
 /** Ignores input errors. They are reported during rendering, unless a parent's patch has corrected them by then. */

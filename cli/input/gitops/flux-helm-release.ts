@@ -16,7 +16,7 @@ import {
   sourceSchema,
 } from './flux-sources.ts'
 import { type RepositoryPath, readRepositoryFile } from './repository.ts'
-import { UNKNOWN_VALUE } from './substitute.ts'
+import { describeUnknownValues, UNKNOWN_VALUE } from './substitute.ts'
 import type { Definition, RenderContext, Renderer } from './types.ts'
 
 const chartSchema = v.object({
@@ -88,6 +88,7 @@ function readValues({ valuesFrom, values: inline }: Spec, application: Definitio
   const set: string[] = []
   const setString: string[] = []
   const unknownValues: string[] = []
+  let lacksSource = false
   for (const reference of valuesFrom) {
     const { valuesKey, targetPath } = reference
     const source = findReferencedObject(reference, application, context)
@@ -97,12 +98,13 @@ function readValues({ valuesFrom, values: inline }: Spec, application: Definitio
     if (data?.has(valuesKey) === false) throw new InvalidInputError(`spec.valuesFrom: there is no key ${place}`)
     const value = data?.get(valuesKey)
     if (value === undefined) unknownValues.push(place)
+    if (source === undefined) lacksSource = true
     const quoted = /^(["'])(.*)\1$/s.exec(value ?? '')?.[2]
     if (targetPath !== undefined && quoted !== undefined) setString.push(`${targetPath}=${quoted}`)
     else if (targetPath !== undefined) set.push(`${targetPath}=${value ?? UNKNOWN_VALUE}`)
     else if (value !== undefined) values.push(value)
   }
-  return { values: [...values, JSON.stringify(inline)], set, setString, unknownValues }
+  return { values: [...values, JSON.stringify(inline)], set, setString, unknownValues, lacksSource }
 }
 
 function renderRelease(chart: Chart, release: Release, application: Definition, context: RenderContext) {
@@ -130,7 +132,7 @@ export const fluxHelmRelease: Renderer = {
   render(application, context) {
     const spec = readSpec(application, specSchema)
     const namespace = spec.targetNamespace ?? application.namespace
-    const { unknownValues, ...values } = readValues(spec, application, context)
+    const { unknownValues, lacksSource, ...values } = readValues(spec, application, context)
     const release = { name: getReleaseName(spec, application), namespace, ...values }
     const chart = findChart(application, context)
     try {
@@ -141,7 +143,7 @@ export const fluxHelmRelease: Renderer = {
       )
       const namespaces = spec.install?.createNamespace ? [namespace] : []
       const assumedSources = 'path' in chart ? chart.assumedSources : []
-      return { texts, paths: listPaths(application, context), namespaces, unknownValues, assumedSources }
+      return { texts, paths: listPaths(application, context), namespaces, unknownValues, lacksSource, assumedSources }
     } catch (error) {
       if (
         unknownValues.length === 0 ||
@@ -149,7 +151,9 @@ export const fluxHelmRelease: Renderer = {
         error instanceof UnavailableSourceError
       )
         throw error
-      throw new UnavailableSourceError(`its chart does not render without ${unknownValues.join(', ')}`)
+      throw new UnavailableSourceError(
+        `its chart does not render without ${describeUnknownValues({ unknownValues, lacksSource })}`,
+      )
     }
   },
 }

@@ -34,6 +34,8 @@ export interface Rendering {
   readonly namespaces?: readonly string[]
   /** The variables and values that are missing from the input or encrypted. */
   readonly unknownValues?: readonly string[]
+  /** Whether a ConfigMap or Secret with such values is missing from the input, and not merely encrypted. */
+  readonly lacksSource?: boolean
   /** The Git sources that were read from the working tree, although it may differ from them. */
   readonly assumedSources?: readonly string[] | undefined
 }

@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
+import { isManifestRefusal } from '#runtime/cluster/install/refused-manifests'
 import { explainFailure } from '#runtime/testing/engine/diagnostics/explain'
 import type { FinishedRun } from '#runtime/testing/engine/run'
 import { type Diagnostic, type Verdict } from '#runtime/testing/engine/verdict'
@@ -32,6 +33,18 @@ type TestIdentity = Pick<LoadedScenario, 'name' | 'file' | 'operatorCommand'>
 
 const noteSelector = new TestNoteSelector()
 
+/** The name of the test that has reported a refusal of manifests, by its file and the message. */
+const reportedRefusals = new Map<string, string>()
+
+/** Finds another test of the file whose manifests were refused with the same error. Tests usually share their manifests. */
+function findEarlierRefusal({ name, file }: TestIdentity, error: unknown): string | undefined {
+  if (!isManifestRefusal(error)) return undefined
+  const key = `${file}\n${error.message}`
+  const first = reportedRefusals.get(key) ?? name
+  reportedRefusals.set(key, first)
+  return first === name ? undefined : first
+}
+
 /**
  * Throws unless the test has passed. A pass prints only its warnings and unmodelled behaviour.
  *
@@ -61,6 +74,11 @@ export async function assertVerdict<F extends Diagnostic>(
     throw createReportError([`INCONCLUSIVE  ${name}`, ...notes, ...realCluster].join('\n'), undefined)
   const run = reproduce(failure)
   const { error } = run
+  const earlier = verdict.failures.length === 1 ? findEarlierRefusal(test, error) : undefined
+  if (earlier !== undefined) {
+    const reason = `The manifests cannot be installed, for the same reason as in the test "${earlier}", which has the report.`
+    throw createReportError(`FAIL  ${name}\n  ${reason}`, error)
+  }
   const lines =
     'cluster' in run
       ? [

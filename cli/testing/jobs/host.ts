@@ -2,7 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { describeError, InvalidTestError } from '../../common/errors.ts'
-import { loadConfig } from '../../input/config.ts'
+import { readConfigFile } from '../../input/config.ts'
 import { loadProgramsOfJob } from '../../input/programs.ts'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
 import type { ScenarioSetup } from '../runs/recording-setup.ts'
@@ -21,7 +21,7 @@ type Handlers = ReadonlyMap<string, (input: never, onProgress: ReportProgress) =
 async function createHandlers(context: JobContext): Promise<Handlers> {
   const { kind, setup, scenario: reference, operatorCommand } = context
   await loadProgramsOfJob(context.programs ?? [])
-  const config = typeof context.config === 'string' ? await loadConfig(context.config) : { values: context.config }
+  const config = typeof context.config === 'string' ? await readConfigFile(context.config) : { values: context.config }
   if (kind === 'manifests') return new Map(Object.entries(HANDLER_FACTORIES[kind](setup as never, config)))
   const hasOperator = operatorCommand !== undefined
   const scenarios = reference?.file

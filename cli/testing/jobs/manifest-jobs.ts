@@ -68,7 +68,7 @@ export type RecordedExperiment = Omit<ExperimentResult, 'recording'> & { readonl
 type ExperimentTest = Extract<RecordedTest, { kind: 'experiment' }>
 
 function deploy(
-  { input: { manifests, assumeMissing, base, upgraded }, settings, options }: Omit<ExperimentTest, 'job'>,
+  { input: { manifests, assumeMissing, provided, base, upgraded }, settings, options }: Omit<ExperimentTest, 'job'>,
   config: Config | undefined,
 ) {
   const previous = base && 'manifests' in base ? base.manifests.map(attachManifestSource) : undefined
@@ -78,7 +78,7 @@ function deploy(
       ...restoreExperimentCode(settings, config),
       assumeMissing,
       base: previous,
-      cluster: restoreConfigCode(options, config),
+      cluster: { ...restoreConfigCode(options, config), provided },
     },
     {
       baseProblems: base && 'problems' in base ? base.problems : undefined,

@@ -120,15 +120,16 @@ export function withOmissions<V extends Verdict>(verdict: V, test: Partial<Loade
   }
   // The `check` section has no effect on any test, and `warnings` applies to all.
   const configured = Object.keys(config?.values ?? {}).filter((name) => name !== 'check' && name !== 'warnings')
-  if (model !== undefined && configured.length > 0) {
+  const unapplied = configured.filter((name) => !Object.hasOwn(model?.cluster ?? {}, name))
+  if (model !== undefined && unapplied.length > 0) {
     warnings.push(
       createWarning({
         id: 'ignored-options',
         property: 'config file',
         message: `The following options of ${config?.file} were not applied.`,
-        details: configured,
+        details: unapplied,
         why: 'A model creates its own cluster, so the config file does not shape it.',
-        fix: "set them in the model's `cluster` option, or in its `setup`.",
+        fix: 'give the model `cluster: await loadConfig(import.meta.dirname)`, or set them in its `cluster` option or its `setup`.',
       }),
     )
   }
@@ -205,6 +206,8 @@ export function rejectClusterOptionsForModel(overrides: Partial<ResolvedClusterO
 export function rejectManifestsForModel({ initialManifests }: LoadedScenario): void {
   if (initialManifests?.manifests.length)
     throw new InvalidInputError('a model creates its own cluster; apply the manifests in its setup')
+  if (initialManifests?.namespace !== undefined)
+    throw new InvalidInputError('a model creates its own cluster; set the namespace in its `cluster` option')
 }
 
 /** Uses the options of a `scenarioTest` call wherever the command line does not set one. */

@@ -8,6 +8,7 @@ import { LifecycleBuilder, loadTracedLifecycle } from '#runtime/testing/lifecycl
 import type { ObservedLifecycle } from '#runtime/testing/lifecycle/observe'
 import { InvalidInputError } from '../../common/errors.ts'
 import { type ConfigFlag, getConfiguredProfile, withConfig } from '../../input/config.ts'
+import { hasConfiguredManifests } from '../../input/configured-manifests.ts'
 import { formatLogName, isWatchLog, readWatchLog } from '../../input/watch-log.ts'
 import { printErrorLine } from '../../output/terminal.ts'
 import { loadStateFunction } from '../test-files/state-function.ts'
@@ -23,7 +24,7 @@ export async function loadLifecycle(
   { state, loadedConfig }: ConfigFlag & { readonly state?: string },
   loadRun: () => Promise<{ readonly trace: ClusterTrace; readonly filter: RunFilter }>,
 ): Promise<ObservedLifecycle> {
-  if (inputs.length === 0)
+  if (inputs.length === 0 && !hasConfiguredManifests({ loadedConfig }))
     throw new InvalidInputError(
       'no input to draw the lifecycle from: pass manifests or a scenario to run, or a recording or watch log to read',
     )

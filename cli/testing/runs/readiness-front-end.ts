@@ -8,6 +8,7 @@ import {
   monitorUserCode,
 } from '#runtime/testing/engine/monitors/monitors'
 import { monitorReferences } from '#runtime/testing/engine/warnings/broken-references'
+import { monitorTopologyKeys } from '#runtime/testing/engine/warnings/missing-topology'
 import { monitorWrittenObjects } from '#runtime/testing/engine/warnings/written-objects'
 
 export const READINESS_TEST: FrontEnd = {
@@ -20,6 +21,7 @@ export const READINESS_TEST: FrontEnd = {
     monitorTrafficSenders,
     monitorReferences,
     monitorWrittenObjects,
+    monitorTopologyKeys,
   ],
   isTestOutcome: isOutcomeOfBuiltInScript,
   suggestCauses: () => [],

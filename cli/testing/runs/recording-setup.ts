@@ -31,6 +31,7 @@ import { applyManifestInput } from '../../input/apply-manifests.ts'
 import { keepStdoutForCommand } from '../../input/background-work.ts'
 import { type Config, containsCode, overrideOptions, restoreConfigCode } from '../../input/config.ts'
 import type { ManifestInput } from '../../input/manifests.ts'
+import type { AssumedObjects } from '../../input/missing-objects.ts'
 import {
   describeNodeVersionChange,
   type ImageProgram,
@@ -61,7 +62,7 @@ export type RecordedClusterSetup = ClusterOptions | ScenarioReference
 
 /** Everything besides its file that determines the runs of a scenario. It is JSON data. */
 export interface ScenarioSetup {
-  /** The options of the config file, without code. The scenario's own take precedence. */
+  /** The options of the config file, without code, and the add-ons that `initialManifests` call for. The scenario's own take precedence. */
   readonly defaults: ClusterOptions
   /** The options of the command line, which take precedence over the scenario's. */
   readonly overrides: ClusterOptions
@@ -81,12 +82,13 @@ export interface ScenarioSetup {
 /** What `orrery run` waits for after applying manifests. Durations are in milliseconds. */
 export interface ReadinessWaitFlags {
   readonly until?: string | undefined
-  readonly namespace?: string | undefined
   readonly for?: number | undefined
   readonly stableFor?: number | undefined
   readonly lookAhead?: number | undefined
   /** From the config file. */
   readonly warnings?: WarningLevels | undefined
+  /** Which missing objects get placeholders. Default: none. */
+  readonly assumes?: AssumedObjects | undefined
 }
 
 /** The test that made a recording, as JSON data. `orrery replay` runs it again; `file` is only a hint. */
@@ -176,14 +178,20 @@ export function toRecordedClusterSetup(
   const usedDefaults = Object.entries(defaults).filter(([option]) => !(option in scenarioOptions))
   const options = {
     ...overrideOptions(Object.fromEntries(usedDefaults), overrides),
+    ...keepInferredAddOns(recording.setting),
     seed: recording.seed,
     ...(!recording.setting.ready && { ready: false }),
   }
   const reference = { scenario, options, ...recordPrograms(recording) }
   if (hasSpawnedMachines(recording)) return { ...reference, spawnsMachines: initialManifests ?? { manifests: [] } }
-  const ownOptions = toProgramReferences(omitSetupOptions(scenarioOptions))
+  // `Object.entries` leaves out the symbol under which `loadConfig` passes the file's `warnings`.
+  const ownOptions = toProgramReferences(Object.fromEntries(Object.entries(omitSetupOptions(scenarioOptions))))
   return isPlainData(ownOptions) ? overrideOptions(ownOptions, options) : reference
 }
+
+/** A replay does not read the manifests from which the add-ons were inferred. */
+const keepInferredAddOns = ({ ingress, metricsServer, inferredAddOns }: ResolvedClusterOptions): ClusterOptions =>
+  inferredAddOns === undefined ? {} : { ingress, metricsServer, inferredAddOns }
 
 function recordPrograms({ setting }: Recording<ResolvedClusterOptions>): Pick<ScenarioReference, 'programs'> {
   const programs = listImagePrograms(setting)
@@ -259,7 +267,7 @@ export async function createClusterForReplay(
     const scenario = typeof file === 'object' ? file : await findScenario(setting.scenario, file)
     requireRecordedPrograms(programs)
     const options = overrideOptions(scenario.options, restoreConfigCode(setting.options, config))
-    const cluster = bootCluster(options)
+    const cluster = bootCluster(omitSetupOptions(options))
     const manifests = setting.spawnsMachines
     if (manifests !== undefined) {
       const setup = (target: Cluster) => applyManifestInput(target, manifests)

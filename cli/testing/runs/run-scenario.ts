@@ -5,7 +5,12 @@ import { pathToFileURL } from 'node:url'
 import { getErrorMessage } from '#actor-model/base/error-message'
 import { MachineCrashedError } from '#runtime/actor-system/actor-system'
 import { mergeWarningLevels } from '#runtime/cluster/config/warnings'
-import { omitSetupOptions, type ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
+import { inferAddOns } from '#runtime/cluster/install/add-ons'
+import {
+  type ClusterOptions,
+  omitSetupOptions,
+  type ResolvedClusterOptions,
+} from '#runtime/cluster-state/options/options'
 import { RunEndedError } from '#runtime/testing/engine/errors'
 import type { FinishedRun, TestRun } from '#runtime/testing/engine/run'
 import { parseRunOptions } from '#runtime/testing/engine/run-options'
@@ -19,6 +24,7 @@ import { InvalidInputError, InvalidTestError, JobError, trackRunForCrashReport }
 import { applyManifestInput } from '../../input/apply-manifests.ts'
 import { overrideOptions, restoreConfigCode, toRecordedOptions, withConfig } from '../../input/config.ts'
 import { interceptExit } from '../../input/intercept-exit.ts'
+import type { ManifestInput } from '../../input/manifests.ts'
 import { type OperatorSettings, parseOperatorSettings } from '../operator/options.ts'
 import { createOperatorStrategy } from '../operator/system-under-test.ts'
 import type { LoadedScenario } from '../test-files/load.ts'
@@ -31,18 +37,35 @@ import type { ScriptStep } from './types.ts'
 const chooseEpoch = (strategy: ScenarioSetup['strategy']): Partial<ResolvedClusterOptions> =>
   strategy.kind === 'systematic' && strategy.operator ? { epoch: Math.floor(Date.now() / 1_000) * 1_000 } : {}
 
-export const createScenarioSetup = (
-  { initialManifests, createSystemUnderTest, config }: LoadedScenario,
+export function createScenarioSetup(
+  { initialManifests, createSystemUnderTest, config, options }: LoadedScenario,
   overrides: Partial<ResolvedClusterOptions>,
   strategy: ScenarioSetup['strategy'],
-): ScenarioSetup => ({
-  // The config file's options do not apply to a model, which creates its own cluster.
-  defaults: createSystemUnderTest ? {} : { ...chooseEpoch(strategy), ...toRecordedOptions(withConfig({}, config)) },
-  overrides,
-  warnings: config?.values.warnings,
-  initialManifests,
-  strategy,
-})
+): ScenarioSetup {
+  const configured = withConfig({}, config)
+  const addOns = inferAddOns({ ...configured, ...options, ...overrides }, initialManifests?.manifests ?? [])
+  return {
+    // The config file's options do not apply to a model, which creates its own cluster.
+    defaults: createSystemUnderTest ? {} : { ...chooseEpoch(strategy), ...toRecordedOptions(configured), ...addOns },
+    overrides,
+    warnings: config?.values.warnings,
+    initialManifests,
+    strategy,
+  }
+}
+
+/**
+ * Joins a scenario's options with the manifests of the command. Their namespace becomes the scenario's, unless it has
+ * one. The scenario's `provided` is installed with them, so that their references are checked.
+ */
+function joinWithManifests(options: ClusterOptions, input: ManifestInput | undefined) {
+  const namespace = options.namespace ?? input?.namespace
+  const joined = { ...options, ...(namespace && { namespace }) }
+  const { provided, ...others } = joined
+  if (provided === undefined || options.manifests !== undefined || !input?.manifests.length)
+    return { options: joined, input }
+  return { options: others, input: { ...input, provided } }
+}
 
 /** A scenario from a file, with its setup. */
 export class ScenarioRunner {
@@ -54,19 +77,20 @@ export class ScenarioRunner {
 
   /** @param onRun Called at the start of each run, to add observers. */
   constructor(loaded: LoadedScenario, setup: ScenarioSetup, onRun?: (run: TestRun) => void) {
-    const { defaults, overrides, initialManifests } = setup
+    const { defaults, overrides } = setup
+    const { options, input } = joinWithManifests(loaded.options, setup.initialManifests)
     const { body, guard = (_, script) => script() } = loaded
     this.loaded = loaded
     this.setup = setup
     this.scenario = {
       ...loaded,
       options: overrideOptions(
-        { ...restoreConfigCode(defaults, loaded.config), ...loaded.options },
+        { ...restoreConfigCode(defaults, loaded.config), ...options },
         omitSetupOptions(overrides),
       ),
       warnings: mergeWarningLevels(setup.warnings, loaded.warnings),
       body: requireSynchronous(body),
-      setup: (cluster) => initialManifests && applyManifestInput(cluster, initialManifests),
+      setup: (cluster) => input && applyManifestInput(cluster, input),
       guard: (run, script) => {
         if (run.cluster.real === undefined) trackRunForCrashReport(() => this.record(run.cluster.recording))
         onRun?.(run)

@@ -1,10 +1,9 @@
 /** Implements `--until` and `--for`, the conditions that `orrery run` waits for after applying manifests. */
 
 import { type Duration, formatSeconds, formatSimulatedTime, toMilliseconds } from '#actor-model/options/duration'
-import { listUnrenderedApplications } from '#manifests/applications'
+import type { PlatformObject } from '#manifests/platform-objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { HookFailedError } from '#runtime/cluster/install/hooks'
-import { describeMissingObjects } from '#runtime/cluster/install/placeholders'
 import { rejectUnrunWorkloads } from '#runtime/cluster/waits/checked-waits'
 import { awaitQuiet, trackLastChange } from '#runtime/cluster/waits/quiet'
 import { awaitReadiness, type ClusterReadiness, type WorkloadStatus } from '#runtime/cluster/waits/readiness'
@@ -21,13 +20,15 @@ import { reportCommandWarnings } from '#runtime/testing/engine/monitors/monitors
 import { type FinishedRun, runTest, type TestRun } from '#runtime/testing/engine/run'
 import { formatLookAhead, judge, type Verdict, type WarningAdvice } from '#runtime/testing/engine/verdict'
 import { InvalidInputError } from '../../common/errors.ts'
-import {
-  applyManifestInput,
-  MISSING_OBJECT_ADVICE,
-  UNRENDERED_APPLICATION_ADVICE,
-} from '../../input/apply-manifests.ts'
+import { applyManifestInput } from '../../input/apply-manifests.ts'
 import { recordCluster } from '../../input/config.ts'
 import type { ManifestInput } from '../../input/manifests.ts'
+import {
+  describeAssumedObjects,
+  listAssumedObjects,
+  type PlatformAdvice,
+  withPlaceholders,
+} from '../../input/missing-objects.ts'
 import { pluralize } from '../../output/terminal.ts'
 import { READINESS_TEST } from './readiness-front-end.ts'
 import { type ReadinessWaitFlags, type RunRecording, toRecordedFailure } from './recording-setup.ts'
@@ -39,6 +40,8 @@ const QUIET_PERIOD_MS = 30_000
 export interface ReadinessRun extends FinishedRun {
   readonly verdict: Verdict
   readonly workloads: readonly WorkloadStatus[]
+  /** The missing objects that got a placeholder because of the flag `assumes`. */
+  readonly assumed: readonly PlatformObject[]
   /** False if there was no workload or condition to wait for. The manifests were then only validated. */
   readonly checked: boolean
   /** What was waited for, and how many workloads are ready. */
@@ -49,12 +52,27 @@ export interface ReadinessRun extends FinishedRun {
 export const waitsForReadiness = (flags: ReadinessWaitFlags): boolean =>
   flags.until === 'ready' || (flags.until === undefined && flags.for === undefined)
 
-/** Installs the input and waits according to the flags. */
-export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: ReadinessWaitFlags): ReadinessRun {
+/**
+ * Installs the input and waits according to the flags.
+ *
+ * @param advice Says what to do about the objects that the run has assumed.
+ */
+export function runReadinessTest(
+  cluster: Cluster,
+  input: ManifestInput,
+  flags: ReadinessWaitFlags,
+  advice?: PlatformAdvice,
+): ReadinessRun {
+  const assumed = flags.assumes === undefined ? [] : listAssumedObjects(cluster, input, flags.assumes)
   let readiness: ClusterReadiness = { workloads: [], problems: [], unchecked: new Map() }
   const property = flags.until ?? 'ready'
   const script = (run: TestRun): void => {
-    readiness = installAndAwaitVerdict(run, input, flags)
+    if (assumed.length > 0) {
+      const { message, details } = describeAssumedObjects(assumed)
+      const reason = { property: 'provided', message, details: [...details, ...(advice?.forObjects(assumed) ?? [])] }
+      run.diagnostics.report('inconclusive', { kind: 'coverage', ...reason })
+    }
+    readiness = installAndAwaitVerdict(run, withPlaceholders(input, assumed), flags)
     if (readiness.problems.length === 0 && waitsForReadiness(flags))
       readiness = findDelayedFailure(run, flags) ?? readiness
     const { workloads, problems, unchecked, isStale } = readiness
@@ -62,18 +80,18 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
     const object = workloads.find(({ ready }) => !ready)?.object ?? null
     run.diagnostics.countCheck('waits')
     const outcome = isStale ? 'inconclusive' : 'failed'
-    if (message !== undefined) run.diagnostics.report(outcome, { kind: 'wait', property, object, message, details })
+    if (message !== undefined) {
+      details.unshift(...run.describeMissingObjects())
+      run.diagnostics.report(outcome, { kind: 'wait', property, object, message, details })
+    }
     // The look-ahead has either run such a CronJob, or has reported it as an assumption.
     const cronJobs = run.diagnostics.lookAhead === undefined ? [] : cluster.get('cronjobs')
     const scheduled = cronJobs.filter(({ spec }) => !spec.suspend).map(getId)
     const untested = [...unchecked].filter(([id]) => !scheduled.includes(id))
-    const warnOfUntested = (id: string, reason: string, advice: WarningAdvice): void =>
-      run.warn({ id: 'untested-object', property, object: id, message: `${id} was not checked: ${reason}`, ...advice })
-    for (const [id, reason] of untested) warnOfUntested(id, reason, adviseOnIdleWorkload(id))
-    for (const { object: id, reason } of listUnrenderedApplications(input.manifests))
-      warnOfUntested(id, reason, UNRENDERED_APPLICATION_ADVICE)
-    for (const missing of describeMissingObjects(cluster, input.manifests))
-      run.warn({ id: 'missing-object', kind: 'name', property: missing, message: missing, ...MISSING_OBJECT_ADVICE })
+    for (const [id, reason] of untested) {
+      const warning = { property, object: id, message: `${id} was not checked: ${reason}` }
+      run.warn({ id: 'untested-object', ...warning, ...adviseOnIdleWorkload(id) })
+    }
     const waitsForAll = flags.until?.includes('/') !== true
     if (message === undefined && waitsForAll) rejectUnrunWorkloads(cluster)
   }
@@ -88,6 +106,7 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
     ...finished,
     verdict,
     workloads,
+    assumed,
     checked: flags.until?.includes('/') === true || workloads.some(({ object }) => !unchecked.has(object)),
     summary: [waited, ...formatLookAhead(verdict.coverage)].join('; '),
   }
@@ -113,15 +132,20 @@ function adviseOnIdleWorkload(id: string): WarningAdvice {
 
 export function recordReadinessRun(
   { cluster, verdict, summary }: ReadinessRun,
-  { manifests, assumeMissing = false }: ManifestInput,
-  { until, namespace, for: withinMs, stableFor, lookAhead, warnings }: ReadinessWaitFlags,
+  { manifests, assumeMissing = false, namespace, provided }: ManifestInput,
+  { until, for: withinMs, stableFor, lookAhead, warnings, assumes }: ReadinessWaitFlags,
 ): RunRecording {
   const recording = recordCluster(cluster)
-  const flags = { until, namespace, for: withinMs, stableFor, lookAhead, warnings }
+  const flags = { until, for: withinMs, stableFor, lookAhead, warnings, assumes }
   const [failure] = verdict.failures
   return {
     ...recording,
-    test: { kind: 'readiness', options: recording.setting, input: { manifests, assumeMissing }, flags },
+    test: {
+      kind: 'readiness',
+      options: recording.setting,
+      input: { manifests, assumeMissing, namespace, provided },
+      flags,
+    },
     ...(failure && { failure: toRecordedFailure(summary, failure) }),
   }
 }
@@ -207,7 +231,7 @@ function awaitObject(run: TestRun, until: string, within: number, flags: Readine
       `--until ${until}: expected kind/name=Condition (such as deployment/web=Ready), ready or quiet`,
     )
   const parsed = parseObjectOrNodeName(reference, cluster, { call: `--until ${until}` })
-  const { resource: resourceInfo, name, namespace = flags.namespace ?? getDefaultNamespace(cluster.system) } = parsed
+  const { resource: resourceInfo, name, namespace = getDefaultNamespace(cluster.system) } = parsed
   if (!WORKLOAD_RESOURCES.includes(resourceInfo.name) || !/^(ready|available)$/i.test(condition)) {
     const isTrue = () => hasTrueCondition(cluster.get(resourceInfo.name, name, { namespace }), condition)
     const options = { within: formatSeconds(within) as Duration, stableFor: stableFor ?? 0 }

@@ -6,14 +6,9 @@ import type { ApiProfile } from '#api/schema/schema'
 import type { Scenario } from '#runtime/testing/scenario/scenario'
 import { InvalidInputError } from '../../common/errors.ts'
 import type { Config, ConfigFlag } from '../../input/config.ts'
+import { loadNamedOrConfiguredManifests } from '../../input/configured-manifests.ts'
 import { listExportedValues } from '../../input/import-module.ts'
-import {
-  expandInputPaths,
-  type InputFlags,
-  isManifestPath,
-  loadExpandedPaths,
-  type ManifestInput,
-} from '../../input/manifests.ts'
+import { expandInputPaths, type InputFlags, isManifestPath, type ManifestInput } from '../../input/manifests.ts'
 import { toProgramReferences } from '../../input/programs.ts'
 import { listPathScenarios, type PathScenario } from './model-scenarios.ts'
 import { createNameNumbering } from './tasks.ts'
@@ -41,7 +36,7 @@ export interface LoadedScenario
   readonly ignoredOptions?: readonly string[]
   /** The operator to run. Like the file, it comes only from the user, never from a recording or a queue. */
   readonly operatorCommand?: string | undefined
-  /** The manifests named on the same command line, which are applied before the scenario starts. */
+  /** The manifests of the command line or of the config file, which are applied before the scenario starts. */
   readonly initialManifests?: ManifestInput
   /** The config file of the command, which supplies default cluster options. */
   readonly config?: Config | undefined
@@ -51,7 +46,11 @@ export type LoadedModel = LoadedScenario & { readonly model: NonNullable<LoadedS
 
 export const isLoadedModel = (test: LoadedScenario | undefined): test is LoadedModel => test?.model !== undefined
 
-/** @throws {InvalidInputError} When any file is invalid; lists the problems of all manifests. */
+/**
+ * Loads the files. If neither they nor a scenario name any manifests, those of the config file are loaded.
+ *
+ * @throws {InvalidInputError} When any file is invalid; lists the problems of all manifests.
+ */
 export async function loadInputFiles(
   paths: readonly string[],
   profile: ApiProfile,
@@ -71,15 +70,29 @@ export async function loadInputFiles(
       [options, ...(options.controllers ?? [])].flatMap((each) => each.resources ?? []),
     ),
   )
-  const allowsUpdates = flags.operator !== undefined && scenarios.length === 0
-  const initialManifests = loadExpandedPaths(manifestRoots, withCustomResources(profile, [...resources]), {
+  const hasOperator = flags.operator !== undefined
+  const api = withCustomResources(profile, [...resources])
+  const readingFlags = {
     ...flags,
-    allowsUpdates,
-    needsWholeChart: flags.operator !== undefined || scenarios.length > 0,
-  })
+    allowsUpdates: hasOperator && scenarios.length === 0,
+    needsWholeChart: hasOperator || scenarios.length > 0,
+  }
+  // A test that names manifests, as with `loadConfig`, must not get those of the config file a second time.
+  const takesConfigured = (test: LoadedScenario): boolean => !test.model && test.options.manifests === undefined
+  const usesConfig =
+    !hasOperator && (manifestRoots.size > 0 || scenarios.length === 0 || scenarios.some(takesConfigured))
+  const input = loadNamedOrConfiguredManifests(
+    manifestRoots,
+    api,
+    usesConfig ? readingFlags : { ...readingFlags, loadedConfig: undefined },
+  )
+  const getManifests = (test: LoadedScenario): ManifestInput => {
+    if (manifestRoots.size > 0 || takesConfigured(test)) return input
+    return { manifests: [], ...(flags.namespace && { namespace: flags.namespace }) }
+  }
   return {
-    ...initialManifests,
-    scenarios: scenarios.map((scenario) => ({ ...scenario, initialManifests, config: flags.loadedConfig })),
+    ...input,
+    scenarios: scenarios.map((test) => ({ ...test, initialManifests: getManifests(test), config: flags.loadedConfig })),
   }
 }
 

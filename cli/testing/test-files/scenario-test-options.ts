@@ -6,6 +6,7 @@ import type { Duration } from '#actor-model/options/duration'
 import { millisecondsSchema, parseOptions, REAL_TIMEOUT_CURES } from '#actor-model/options/parse'
 import { UsageError } from '#actor-model/options/usage-error'
 import { callbackSchema, closedObject, optionsObjectSchema, stringSchema } from '#base/schema'
+import { withConfiguredWarnings } from '#runtime/cluster/config/warnings'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { MAX_TIMEOUT_MS } from '#runtime/testing/model/test-model'
 import type { Scenario, ScenarioBody } from '#runtime/testing/scenario/scenario'
@@ -72,7 +73,11 @@ export function createScenarioTest(
       ])
     const timeoutMs = parseOptions(realTimeoutSchema, options.realTimeout, 'scenarioTest: realTimeout')
     // A timeout is chosen for simulated time. A scenario is synchronous, so the limits of its waits are enough.
-    declare(scenario, options, process.env['ORRERY_CONTEXT'] ? MAX_TIMEOUT_MS : timeoutMs)
+    declare(
+      typeof first === 'string' ? withConfiguredWarnings(scenario, scenario.options) : scenario,
+      options,
+      process.env['ORRERY_CONTEXT'] ? MAX_TIMEOUT_MS : timeoutMs,
+    )
   }
 }
 

@@ -45,7 +45,7 @@ interface Context extends DefaultStorageClassInput {
 type Events = ApiResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
-const STANDARD_STORAGE_CLASS: StorageClass = {
+export const STANDARD_STORAGE_CLASS: StorageClass = {
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
   metadata: { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },

@@ -250,6 +250,14 @@ export function readAccessReview({ code, object }: ApiResponse): number | undefi
 }
 
 function describeFailure(context: Context): RequestFailure | undefined {
+  const failure = findFailure(context)
+  const { host, wrongHostHint } = context.current.request
+  if (failure === undefined || wrongHostHint === undefined) return failure
+  const hasNoRecord = failure.hop === 'dns' && failure.error === 'unknown-host' && !failure.isServerFailure
+  return hasNoRecord || host === 'localhost' ? { ...failure, reason: `${failure.reason}. ${wrongHostHint}` } : failure
+}
+
+function findFailure(context: Context): RequestFailure | undefined {
   const { reply, current, ip, records } = context
   const { request, source } = current
   if (context.apiStatus !== undefined) return undefined

@@ -31,6 +31,8 @@ export interface NetworkRequest {
   readonly service?: string
   /** The namespace of the default client, which NetworkPolicies see as an unlabelled pod. */
   readonly clientNamespace?: string
+  /** Advice to append to the reason of the failure if DNS has no record for `host`, or if that is `localhost`. */
+  readonly wrongHostHint?: string
   /** Without a payload, the request ends once the host name is resolved. */
   readonly payload?: PacketPayload
   /** Default `A`. */

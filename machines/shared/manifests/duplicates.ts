@@ -3,6 +3,7 @@
 import { groupBy } from '#actor-model/base/collections'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { deepEqual } from '#base/collections/equality'
+import type { WarnedObject } from '#protocol/kubectl'
 import { isHook, listHookEvents } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'
 import { formatObjectProblem, getManifestId } from './source-position.ts'
@@ -20,10 +21,12 @@ export function isConflict(first: LocatedManifest, second: LocatedManifest): boo
   return first.source?.application === second.source?.application ? !(isShared && isEqual) : !(isShared || isEqual)
 }
 
-/** kubectl applies an equal copy without effect. Helm 3 creates each object of a release, and fails at the copy. */
+const isForHelm = (manifest: LocatedManifest): boolean => isHook(manifest) || manifest.source?.renderedBy === 'helm'
+
+/** kubectl and Helm 4 apply an equal copy without effect. But Helm lets only one release own an object. */
 function isHarmlessCopy(first: LocatedManifest, second: LocatedManifest): boolean {
-  const isForHelm = [first, second].every((each) => isHook(each) || each.source?.renderedBy === 'helm')
-  return !isForHelm && deepEqual(first.object, second.object)
+  const areOfTwoCharts = isForHelm(first) && isForHelm(second) && first.source?.chart !== second.source?.chart
+  return !areOfTwoCharts && deepEqual(first.object, second.object)
 }
 
 function describePlace({ source }: LocatedManifest): string {
@@ -53,4 +56,27 @@ export function describeDuplicates(manifests: readonly LocatedManifest[]): strin
       return first ? formatObjectProblem(manifest, `is defined twice: here and ${describePlace(first)}`) : []
     }),
   )
+}
+
+const REPEATED_OBJECT_WARNING =
+  'the chart renders the object more than once. Helm 4 installs it, but Helm 3 and --server-side=false fail, because the object already exists'
+const REPEATED_HOOK_WARNING = 'the hook is defined more than once. The simulator runs each copy, as Helm does'
+const REDEFINED_OBJECT_WARNING =
+  'the chart defines the object in different ways. Helm 4 lets one definition overwrite the other, and Helm 3 cannot install the chart'
+
+/**
+ * Returns a warning for each object that a chart renders more than once.
+ *
+ * @param isInChart Default: whether the object's source says that Helm has rendered it, or the object is a hook.
+ */
+export function listRepeatedObjects(manifests: readonly LocatedManifest[], isInChart = isForHelm): WarnedObject[] {
+  return groupDefinitions(manifests.filter(isInChart)).flatMap((group) => {
+    const repeated = group.filter((each) => group.some((other) => other !== each && isConflict(each, other)))
+    const [first] = repeated
+    if (first === undefined) return []
+    const object = getManifestId(first)
+    if (isHook(first)) return { object, warning: REPEATED_HOOK_WARNING }
+    const areEqual = repeated.every((each) => deepEqual(each.object, first.object))
+    return { object, warning: areEqual ? REPEATED_OBJECT_WARNING : REDEFINED_OBJECT_WARNING }
+  })
 }

@@ -8,6 +8,7 @@ import { describeSimulatedVersion, getFieldReleaseHint } from '#api/versions/oth
 import { getOwnProperty } from '#base/collections/own-property'
 import { roundLargeInteger } from '#base/encoding/int64'
 import { getYamlNodeOffset, joinFieldPath, type ManifestParseContext, reportManifestProblem } from './problems.ts'
+import { withVariableHint } from './variables.ts'
 
 export function validateManifestYamlNode(
   context: ManifestParseContext,
@@ -77,7 +78,7 @@ function checkScalar(context: ManifestParseContext, node: Node, value: unknown, 
       context,
       getYamlNodeOffset(node),
       path,
-      `"${value}" is not a valid quantity; use for example 100m, 0.5, 64Mi or 2Gi`,
+      withVariableHint(`"${value}" is not a valid quantity; use for example 100m, 0.5, 64Mi or 2Gi`, String(value)),
     )
   const acceptsStringOrNumber =
     schema['x-kubernetes-int-or-string'] === true || format === 'int-or-string' || format === 'quantity'
@@ -102,5 +103,14 @@ function reportWrongType(
 ): void {
   const article = type === 'object' || type === 'array' || type === 'integer' ? 'an' : 'a'
   const quote = type === 'string' ? '; put it in quotes' : ''
-  reportManifestProblem(context, getYamlNodeOffset(node), path, `must be ${article} ${type}, not ${actual}${quote}`)
+  const message = `must be ${article} ${type}, not ${actual}${quote}`
+  const value = isScalar(node) ? String(node.value) : ''
+  // Text such as `echo ${HOME}` would still be a string after the substitution.
+  const mayChangeType = value.startsWith('${')
+  reportManifestProblem(
+    context,
+    getYamlNodeOffset(node),
+    path,
+    mayChangeType ? withVariableHint(message, value) : message,
+  )
 }

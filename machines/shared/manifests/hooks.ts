@@ -51,3 +51,14 @@ export const listInstalledManifests = <T extends ManifestObject>(manifests: read
   manifests.filter(
     (manifest) => !isHook(manifest) || listHookEvents(manifest).some((event) => /^(pre|post)-install$/.test(event)),
   )
+
+/** Whether an upgrade creates the object, and an installation does not. */
+export const isUpgradeOnlyHook = (manifest: ManifestObject): boolean =>
+  listInstalledManifests([manifest]).length === 0 &&
+  listHookEvents(manifest).some((event) => /^(pre|post)-upgrade$/.test(event))
+
+/** Returns a hook without its annotations, so that it counts as an object of an installation. */
+export const toOrdinaryManifest = ({ resource, object }: ManifestObject): ManifestObject => ({
+  resource,
+  object: { ...object, metadata: { ...object.metadata, annotations: {} } },
+})

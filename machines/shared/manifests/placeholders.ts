@@ -1,18 +1,20 @@
 /** Finds the objects that manifests need but do not define, and builds stand-ins for them. */
 
 import { groupBy } from '#actor-model/base/collections'
+import { formatObjectId } from '#api/assumptions/assumption'
 import { POD_SPEC_PATHS } from '#api/assumptions/origin'
 import { cleanPath } from '#base/clean-path'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, core, PersistentVolume, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
+import { isIssuedForAny, listCertificates, TLS_KEYS } from './certificates.ts'
 import { findGeneratedSecret } from './generated-secrets.ts'
-import { listInstalledManifests } from './hooks.ts'
+import { isUpgradeOnlyHook, listInstalledManifests } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'
 import { getManifestId } from './source-position.ts'
 
 /**
- * Marks a stand-in. One that is `requested` or `assumed` is created only if the cluster lacks the real object, and one
- * that is `encrypted` is applied like any other. All but the first are reported as assumptions.
+ * Marks a stand-in. One that is `requested`, `provided` or `assumed` is created only if the cluster lacks the real
+ * object, and one that is `encrypted` is applied like any other. The last two are reported as assumptions.
  */
 export const PLACEHOLDER_ANNOTATION = 'orrery.dev/placeholder'
 export const PLACEHOLDER_VALUE = 'placeholder'
@@ -52,6 +54,7 @@ const KINDS = {
     },
   },
 } as const
+export const PLACEHOLDER_KINDS = Object.keys(KINDS) as readonly (keyof typeof KINDS)[]
 const NAMESPACED_KINDS = ['ConfigMap', 'Secret', 'ServiceAccount', 'PersistentVolumeClaim']
 
 interface Reference {
@@ -61,8 +64,25 @@ interface Reference {
   /** Whether the keys are those of `subPath` mounts, which the kubelet does not require. */
   readonly areSubPaths?: boolean
   /** The spec that a volume needs in order to fit its claim. */
-  readonly spec?: object
+  readonly spec?: object | undefined
+  /** Whether a claim of this StorageClass is for several nodes, as with ReadWriteMany. */
+  readonly isShared?: boolean
   readonly path: string
+}
+/** What one field of a manifest requires. */
+export interface ManifestReference extends Reference {
+  readonly neededBy: LocatedManifest
+  /** The required object, as `Kind/namespace/name`. */
+  readonly id: string
+  readonly resource: string
+  /** Undefined for a cluster-scoped object. */
+  readonly namespace: string | undefined
+  /**
+   * Set if a simulated installation works without the object, as it does without an image pull Secret, a volume
+   * driver's Secret, a Gateway's certificate, and what only a custom resource's pods or the hook of an upgrade need.
+   * Only the option `provided` demands such an object.
+   */
+  readonly isTolerated?: true
 }
 export interface MissingObject {
   readonly placeholder: ManifestObject
@@ -71,17 +91,42 @@ export interface MissingObject {
   readonly path: string
 }
 
-function createPlaceholder({ kind, name, keys, spec }: Omit<Reference, 'path'>, namespace: string, reason: string) {
+function createPlaceholder(
+  { kind, name, keys, spec, isShared }: Omit<Reference, 'path'>,
+  namespace: string | undefined,
+  reason: string,
+) {
   const metadata = {
     name,
-    ...(NAMESPACED_KINDS.includes(kind) && { namespace }),
+    ...(NAMESPACED_KINDS.includes(kind) && namespace !== undefined && { namespace }),
     annotations: { [PLACEHOLDER_ANNOTATION]: reason },
   }
   const { resource, ...fields } = KINDS[kind]
   // A claim that waits for its first pod would draw all replicas to that pod's node.
-  const binding = name === PLACEHOLDER_CLASS && { volumeBindingMode: 'Immediate' }
-  return addKeys({ resource, object: { ...fields, ...binding, ...(spec && { spec }), kind, metadata } }, keys)
+  const binding = isShared && { volumeBindingMode: 'Immediate' }
+  // This is the class of k3s. Unlike a disk, its volume can be mounted by several pods, because they all get its node.
+  const provisioner = kind === 'StorageClass' && name === 'local-path' && { provisioner: 'rancher.io/local-path' }
+  return addKeys(
+    { resource, object: { ...fields, ...binding, ...provisioner, ...(spec && { spec }), kind, metadata } },
+    keys,
+  )
 }
+
+/** Builds the placeholder for an entry of the option `provided`. Returns undefined for a kind that has none. */
+export function createProvidedPlaceholder(
+  resource: string,
+  entry: Pick<Reference, 'name' | 'keys' | 'spec' | 'isShared'> & { readonly namespace?: string | undefined },
+): ManifestObject | undefined {
+  const kind = PLACEHOLDER_KINDS.find((each) => KINDS[each].resource === resource)
+  if (kind === undefined) return undefined
+  // A volume that no claim names still needs a valid spec.
+  const { resources } = KINDS.PersistentVolumeClaim.spec
+  const claim = { volumeName: entry.name, accessModes: ['ReadWriteMany'], resources }
+  const spec = kind === 'PersistentVolume' ? (entry.spec ?? buildVolumeSpec(claim)) : undefined
+  return createPlaceholder({ ...entry, kind, spec }, entry.namespace, 'provided')
+}
+
+export const isBuiltInObject = (manifest: ManifestObject): boolean => BUILT_IN_OBJECT.test(getManifestId(manifest))
 
 type WithData = ApiObject & Partial<Record<'data' | 'binaryData' | 'stringData', object>>
 export const getKeys = ({ data, binaryData, stringData }: WithData) =>
@@ -96,13 +141,23 @@ export function addKeys({ resource, object }: ManifestObject, keys: readonly str
 }
 
 /** Adds the StorageClass that the placeholders for claims need. */
-export const withPlaceholderClass = (manifests: readonly LocatedManifest[]): readonly LocatedManifest[] =>
+export const withPlaceholderClass = (
+  manifests: readonly LocatedManifest[],
+  reason = 'assumed',
+): readonly LocatedManifest[] =>
   manifests.some(({ object }) => (object as PersistentVolumeClaim).spec?.storageClassName === PLACEHOLDER_CLASS)
-    ? [createPlaceholder({ kind: 'StorageClass', name: PLACEHOLDER_CLASS, keys: [] }, '', 'assumed'), ...manifests]
+    ? [
+        createPlaceholder({ kind: 'StorageClass', name: PLACEHOLDER_CLASS, keys: [], isShared: true }, '', reason),
+        ...manifests,
+      ]
     : manifests
 
 export const getPlaceholderReason = (object: ApiObject | undefined): string | undefined =>
   object?.metadata.annotations?.[PLACEHOLDER_ANNOTATION]
+
+/** Whether the real object may have keys that its placeholder lacks, which `envFrom` would turn into variables. */
+export const hasUnknownKeys = (object: ApiObject | undefined): boolean =>
+  ['assumed', 'provided'].includes(getPlaceholderReason(object) ?? '')
 
 /** Returns the placeholder for a namespace that the user has asked for, or nothing if every cluster has that namespace. */
 export const listNamespacePlaceholders = (name: string): readonly ManifestObject[] =>
@@ -152,44 +207,145 @@ export function listDefinitions(manifests: readonly LocatedManifest[]): Readonly
   return defined
 }
 
-/** Lists the references to objects that a cluster does not create for itself. Optional references do not count. */
-export const listReferences = (manifests: readonly LocatedManifest[]) =>
-  listInstalledManifests(manifests).flatMap((neededBy) => {
-    const { namespace } = neededBy.object.metadata
-    if (!namespace) return []
-    const parent = referTo('Namespace', namespace, 'metadata.namespace')
-    return [...parent, ...listPodReferences(neededBy.object), ...listClaimReferences(neededBy)]
-      .map((each) => ({
-        ...each,
-        namespace,
-        neededBy,
-        id: getManifestId(createPlaceholder(each, namespace, 'assumed')),
-      }))
-      .filter(({ id }) => !BUILT_IN_OBJECT.test(id))
+/** Lists the references of the manifests: those of `listObjectReferences`, and those to certificates and credentials. */
+export function listReferences(manifests: readonly LocatedManifest[]): ManifestReference[] {
+  const sources = [...listInstalledManifests(manifests), ...manifests.filter(isUpgradeOnlyHook)]
+  const certificates = sources.flatMap(({ object }) => listCertificates(object))
+  return sources.flatMap((neededBy) => {
+    const { object } = neededBy
+    const tls = listCertificates(object)
+      .filter((use) => !isIssuedForAny(certificates, use))
+      .map((use) => toSecretReference(use, TLS_KEYS, neededBy))
+    const references = [
+      ...listObjectReferences(neededBy),
+      ...(object.kind === 'Gateway' ? tls.map(tolerate) : tls),
+      ...listCredentials(object).map((use) => tolerate(toSecretReference(use, [], neededBy))),
+      ...listCustomPodReferences(neededBy).map(tolerate),
+    ]
+    return isUpgradeOnlyHook(neededBy) ? references.map(tolerate) : references
   })
+}
+
+/** Lists the references of a custom resource that has a pod template where a Deployment has it, such as Argo's Rollout. */
+function listCustomPodReferences(neededBy: LocatedManifest): ManifestReference[] {
+  if (getPodSpecPath(neededBy.object) !== undefined) return []
+  const object = { ...neededBy.object, kind: 'Deployment' }
+  if (!Array.isArray(findPodSpec(object)?.containers)) return []
+  return listReferences([{ ...neededBy, object }])
+    .filter(({ kind }) => kind !== 'Namespace')
+    .map((reference) => ({ ...reference, neededBy }))
+}
+
+/** Lists the references that count even without the option `provided`. */
+export const listRequiredReferences = (manifests: readonly LocatedManifest[]): ManifestReference[] =>
+  listReferences(manifests).filter(({ isTolerated }) => !isTolerated)
+
+const tolerate = (reference: ManifestReference): ManifestReference => ({ ...reference, isTolerated: true })
+
+interface SecretUse {
+  readonly name: string
+  readonly namespace: string | undefined
+  readonly path: string
+}
+
+const toSecretReference = ({ name, namespace, path }: SecretUse, keys: readonly string[], neededBy: LocatedManifest) =>
+  toObjectReference({ kind: 'Secret', name, keys, path }, neededBy, namespace)
+
+/** Lists the Secrets with which a node pulls images, or with which a driver mounts a volume. */
+function listCredentials(object: ApiObject): SecretUse[] {
+  const { namespace } = object.metadata
+  if (object.kind === 'PersistentVolume') return listVolumeSecrets((object as PersistentVolume).spec, 'spec', undefined)
+  const isAccount = object.kind === 'ServiceAccount'
+  const spec = isAccount ? (object as Pick<Partial<core.PodSpec>, 'imagePullSecrets' | 'volumes'>) : findPodSpec(object)
+  const prefix = isAccount ? '' : `${getPodSpecPath(object)}.`
+  return [
+    ...listEntries(spec?.imagePullSecrets).flatMap(([i, { name }]) =>
+      name ? { name, namespace, path: `${prefix}imagePullSecrets[${i}]` } : [],
+    ),
+    ...listEntries(spec?.volumes).flatMap(([i, volume]) =>
+      listVolumeSecrets(volume, `${prefix}volumes[${i}]`, namespace),
+    ),
+  ]
+}
+
+/** Finds `secretRef` of the older volume types, the fields of a CSI volume such as `nodePublishSecretRef`, and `azureFile`. */
+function listVolumeSecrets(volume: object | undefined, prefix: string, ownNamespace: string | undefined): SecretUse[] {
+  return Object.entries(volume ?? {}).flatMap(([type, source]) => {
+    const { secretName, secretNamespace } = Object(source)
+    const references: [string, unknown][] =
+      type === 'azureFile'
+        ? [['secretName', { name: secretName, namespace: secretNamespace }]]
+        : Object.entries(Object(source)).filter(([field]) => /secretRef$/i.test(field))
+    return references.flatMap(([field, reference]) => {
+      const { name, namespace = ownNamespace } = Object(reference)
+      return name && namespace ? { name, namespace, path: `${prefix}.${type}.${field}` } : []
+    })
+  })
+}
+
+/**
+ * Lists an object's namespace, and what its pods and claims require. Optional references do not count, and neither do
+ * those to objects that a cluster creates for itself.
+ */
+export function listObjectReferences(neededBy: LocatedManifest): ManifestReference[] {
+  const { namespace } = neededBy.object.metadata
+  if (!namespace) return []
+  const parent = referTo('Namespace', namespace, 'metadata.namespace')
+  return [...parent, ...listPodReferences(neededBy.object), ...listClaimReferences(neededBy)]
+    .map((each) => toObjectReference(each, neededBy))
+    .filter(({ id }) => !BUILT_IN_OBJECT.test(id))
+}
+
+function toObjectReference(
+  reference: Reference,
+  neededBy: LocatedManifest,
+  targetNamespace = neededBy.object.metadata.namespace,
+): ManifestReference {
+  const { kind, name } = reference
+  const namespace = NAMESPACED_KINDS.includes(kind) ? targetNamespace : undefined
+  const id = formatObjectId(kind, { name, namespace: namespace ?? '' })
+  return { ...reference, neededBy, id, resource: KINDS[kind].resource, namespace }
+}
 
 /** Lists the objects that the manifests require and lack. */
 export function findMissingObjects(manifests: readonly LocatedManifest[]): readonly MissingObject[] {
   const defined = listDefinitions(manifests)
-  const unmet = listReferences(manifests).filter(({ id }) => !defined.has(id))
-  return groupBy(unmet, ({ id }) => id).map((references) => {
+  return toMissingObjects(listRequiredReferences(manifests).filter(({ id }) => !defined.has(id)))
+}
+
+/** Builds one placeholder for each object that the references name, with all the keys that they use. */
+export const toMissingObjects = (unmet: readonly ManifestReference[]): readonly MissingObject[] =>
+  groupBy(unmet, ({ id }) => id).map((references) => {
     const [{ namespace, neededBy, path, ...first }] = references
     const keys = references.flatMap((each) => each.keys)
-    return { neededBy, path, placeholder: createPlaceholder({ ...first, keys }, namespace, 'assumed') }
+    const isShared = references.some((each) => each.isShared)
+    return { neededBy, path, placeholder: createPlaceholder({ ...first, keys, isShared }, namespace, 'assumed') }
   })
-}
 
 const referTo = (kind: Reference['kind'], name: string | undefined, path: string): Reference[] =>
   name ? [{ kind, name, keys: [], path }] : []
 
 /** Refers to the volume that a claim names, or else to its class. */
-function referToStorage(claim: { readonly spec?: core.PersistentVolumeClaimSpec } | undefined, prefix: string) {
-  const { volumeName, storageClassName, accessModes, volumeMode, resources } = claim?.spec ?? {}
-  if (!volumeName) return referTo('StorageClass', storageClassName, `${prefix}spec.storageClassName`)
+function referToStorage(
+  claim: { readonly spec?: core.PersistentVolumeClaimSpec } | undefined,
+  prefix: string,
+): Reference[] {
+  const { volumeName, storageClassName, accessModes } = claim?.spec ?? {}
+  const isShared = listEntries(accessModes).some(([, mode]) => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany')
+  if (!volumeName)
+    return referTo('StorageClass', storageClassName, `${prefix}spec.storageClassName`).map((each) => ({
+      ...each,
+      isShared,
+    }))
+  const spec = buildVolumeSpec(claim?.spec ?? {})
+  return referTo('PersistentVolume', volumeName, `${prefix}spec.volumeName`).map((each) => ({ ...each, spec }))
+}
+
+function buildVolumeSpec(claim: core.PersistentVolumeClaimSpec): object {
+  const { volumeName, storageClassName, accessModes, volumeMode, resources } = claim
   // The real source is unknown. Every node can mount this one, so it leads to no finding.
   const nfs = { server: 'placeholder.orrery.dev', path: `/${volumeName}` }
-  const spec = { storageClassName, accessModes, volumeMode, capacity: resources?.requests, nfs }
-  return referTo('PersistentVolume', volumeName, `${prefix}spec.volumeName`).map((each) => ({ ...each, spec }))
+  return { storageClassName, accessModes, volumeMode, capacity: resources?.requests, nfs }
 }
 
 const listClaimTemplates = (object: ApiObject) =>

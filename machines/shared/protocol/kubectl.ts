@@ -38,6 +38,8 @@ export type KubectlFile = string | Readonly<Record<string, string>>
 /** A command line with everything that it reads, so that a recording of it is complete. */
 export interface KubectlCommandLine {
   readonly command: 'line'
+  /** Set if the simulator runs the command in place of software that it lacks, such as an operator. */
+  readonly isStandIn?: true
   /** The arguments, without the program's name. */
   readonly argv: readonly string[]
   /** The line as written, starting with `kubectl`. */

@@ -13,9 +13,12 @@ import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resou
 import { matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { parseTime } from '#base/time/time'
+import { STANDARD_STORAGE_CLASS } from '#machines/addons/local-path-provisioner/default-class'
+import { hasVolumeNodeConflict } from '#machines/control-plane/kube-scheduler/plugins/volume-binding'
 import { resolveContainerPort } from '#machines/node/kubelet/pod/start-container'
 import { findMissingObjects } from '#manifests/placeholders'
 import { getManifestId } from '#manifests/source-position'
+import { withVariableHint } from '#manifests/variables'
 import { type Event, isTerminating, type Pod } from '#protocol/objects'
 import { listContainers } from '../queries/pod-templates.ts'
 import { describeProgramCrash, toContainerAddress } from '../queries/programs.ts'
@@ -42,7 +45,9 @@ import { describeScaleUp } from './cluster-autoscaler.ts'
 
 const MAX_LISTED_NODES = 3
 export const MISSING_OBJECT_HINT =
-  "Add the missing object to your manifests. If one of your containers is meant to create it, check that this container runs first, is given the object's name, and has the RBAC permission. If the container computes the name itself, list the object under `creates` for its image in the `images` option"
+  "Add the missing object to your manifests, or list it under `provided` if your cluster has it. If one of your containers is meant to create it, check that this container runs first, is given the object's name, and has the RBAC permission. If the container computes the name itself, list the object under `creates` for its image in the `images` option"
+const LOCAL_VOLUME_HINT =
+  "The default StorageClass keeps each volume on one node. If your cluster's disks can move between nodes, simulate them with the `cloud` option, such as cloud: 'aws' or --cloud aws"
 
 /** These reasons only say that the kubelet is at work. */
 export const STARTING_REASONS = new Set(['ContainerCreating', 'PodInitializing'])
@@ -125,6 +130,7 @@ function diagnoseScheduling(reader: DiagnosisReader, pod: Pod): Blocker[] {
   return [
     ...block('Unschedulable', pod, `kube-scheduler finds no node for ${name}: ${omitPostFilterMessage(message)}`),
     ...toDetails(pod, ...getPodClaims(pod).flatMap((claim) => describeVolumeNodes(reader, pod, claim.name))),
+    ...toDetails(pod, ...adviseOnLocalVolumes(reader, pod, message)),
     ...toDetails(pod, ...describeUntoleratedTaints(pod, reader.list('nodes'), reader.list('persistentvolumeclaims'))),
     ...(constraints === '' ? [] : toDetails(pod, `${name} asks for ${constraints}`)),
     ...describeScaleUp(reader.readAutoscaler(), pod).flatMap((line) => block('NoNewNode', pod, line)),
@@ -144,6 +150,16 @@ function describeVolumeNodes(reader: DiagnosisReader, pod: Pod, claimName: strin
   if (names.length === 0) return [`${subject} can be used on no node`]
   const places = names.length > MAX_LISTED_NODES ? `${names.length} of ${nodes.length} nodes` : names.join(', ')
   return [`${subject} can be used only on ${places}`]
+}
+
+/** Suggests the `cloud` option if a volume of the default node-local class has kept the pod off a node. */
+function adviseOnLocalVolumes(reader: DiagnosisReader, pod: Pod, schedulerMessage: string): string[] {
+  if (!hasVolumeNodeConflict(schedulerMessage)) return []
+  const { metadata, provisioner } = STANDARD_STORAGE_CLASS
+  // A cloud may have a class of the same name.
+  if (reader.get('storageclasses.storage.k8s.io', metadata.name)?.provisioner !== provisioner) return []
+  const claims = getPodClaims(pod).map(({ name }) => reader.get('persistentvolumeclaims', name, pod.metadata.namespace))
+  return claims.some((claim) => claim?.spec?.storageClassName === metadata.name) ? [LOCAL_VOLUME_HINT] : []
 }
 
 /** Lists what a pod requires of its node, such as `cpu=64` or `host port 80`. */
@@ -264,7 +280,8 @@ function describeContainer(reader: DiagnosisReader, pod: Pod, status: ContainerS
     return [`${container} has not started yet`, ...(event === undefined ? [] : [event])]
   }
   const cause = [waiting?.reason, waiting?.message].filter(Boolean).join(': ')
-  return [`${container} cannot start: ${cause}`, ...adviseOnCommand(pod, status.name)]
+  const image = findContainer(pod, status.name)?.image ?? ''
+  return [withVariableHint(`${container} cannot start: ${cause}`, image), ...adviseOnCommand(pod, status.name)]
 }
 
 function describeExit(reader: DiagnosisReader, pod: Pod, status: ContainerStatus): string[] {

@@ -5,8 +5,14 @@ import type { ResolvedClusterOptions } from './options.ts'
 const identities = new WeakMap<object, number>()
 let identityCount = 0
 
-/** Two sets of options have the same key if their data is equal and their functions and machines are the same ones. */
-export const toOptionsKey = (options: ResolvedClusterOptions): string => encode(options)
+/**
+ * Two sets of options have the same key if their data is equal and their functions and machines are the same ones. The
+ * reason for an add-on does not affect the boot.
+ */
+export function toOptionsKey(options: ResolvedClusterOptions): string {
+  const { inferredAddOns: _reasons, ...others } = options
+  return encode(others)
+}
 
 function encode(value: unknown): string {
   if (isPlainData(value)) {

@@ -9,7 +9,13 @@ import type { Latency } from '#runtime/actor-system/state/network'
 import { findLatestCreationTime, flattenManifestLists, getNodesFromClusterDump } from '../topology/dump.ts'
 import { findConflicts } from './conflicts.ts'
 import { resolveSchedulerConfiguration } from './scheduler-options.ts'
-import { type ClusterOptions, clusterOptionsSchema, type ResolvedClusterOptions, type SetupOptions } from './schema.ts'
+import {
+  type ClusterOptions,
+  clusterOptionsSchema,
+  inferredAddOnsSchema,
+  type ResolvedClusterOptions,
+  type SetupOptions,
+} from './schema.ts'
 
 export { type ClusterOptions, InvalidOptionsError, type ResolvedClusterOptions, type SetupOptions }
 
@@ -29,7 +35,7 @@ const NO_RESOURCES: ResolvedClusterOptions['resources'] = []
  * @throws {InvalidOptionsError} When an option is unknown or invalid.
  */
 export function resolveClusterOptions(given: ClusterOptions): ResolvedClusterOptions {
-  const parsed = omitSetupOptions(parseOptions(clusterOptionsSchema, given))
+  const parsed = omitSetupOptions(parseClusterOptions(given))
   const setupOption = findSetupOption(given)
   if (setupOption !== undefined && !parsed.ready)
     throw InvalidOptionsError.at([setupOption], 'needs a cluster that has booted; remove "ready: false"')
@@ -39,6 +45,22 @@ export function resolveClusterOptions(given: ClusterOptions): ResolvedClusterOpt
   for (const [path, problem] of findConflicts(options)) throw InvalidOptionsError.at(path, problem)
   resolveSchedulerConfiguration(options)
   return options
+}
+
+/**
+ * Checks the form of the options. `cluster.options` and a recording name the reason for an inferred add-on beside that
+ * add-on's own option. Anywhere else, `inferredAddOns` is an unknown field.
+ *
+ * @internal
+ */
+export function parseClusterOptions(given: ClusterOptions, call?: string): ResolvedClusterOptions & SetupOptions {
+  const { inferredAddOns, ...options }: ClusterOptions = Object(given)
+  const hasAddOn = options.ingress !== undefined || options.metricsServer !== undefined
+  if (inferredAddOns === undefined || !hasAddOn) return parseOptions(clusterOptionsSchema, given, call)
+  return {
+    ...parseOptions(clusterOptionsSchema, options, call),
+    inferredAddOns: parseOptions(inferredAddOnsSchema, inferredAddOns, 'inferredAddOns'),
+  }
 }
 
 type ResolvedLatency = ResolvedClusterOptions['latencies']['lan']
@@ -57,13 +79,13 @@ export function toSystemTimes({ epoch, diskTime, latencies }: ResolvedClusterOpt
 
 /** Returns the options on which the boot depends. Only these are stored, and only these are taken from a recording. */
 export function omitSetupOptions<Options extends ClusterOptions>(options: Options): Omit<Options, keyof SetupOptions> {
-  const { namespace: _namespace, manifests: _manifests, ...others } = options
+  const { namespace: _namespace, manifests: _manifests, provided: _provided, ...others } = options
   return others
 }
 
 /** Returns the name of an option that `omitSetupOptions` would remove, if one is set. */
 export const findSetupOption = (options: ClusterOptions): keyof SetupOptions | undefined =>
-  (['namespace', 'manifests'] as const).find((name) => options[name] !== undefined)
+  (['namespace', 'manifests', 'provided'] as const).find((name) => options[name] !== undefined)
 
 /** The defaults that depend on other options. They replace those of the schema. */
 const deriveDefaults = (options: ResolvedClusterOptions): Partial<ResolvedClusterOptions> => ({

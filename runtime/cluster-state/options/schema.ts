@@ -47,6 +47,7 @@ import type { ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest, ManifestsOrPaths } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
 import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema, type ResolvedNodePool } from './node-options.ts'
+import { providedSchema } from './provided.ts'
 import { featureGatesSchema, kubernetesVersionSchema } from './version-options.ts'
 
 /** 9999-12-31T23:59:59Z. Kubernetes writes timestamps with a year of four digits. */
@@ -210,7 +211,7 @@ export const CLUSTER_OPTION_CURES = {
 const clusterFieldsSchema = closedObject({
   /**
    * A namespace to create, which becomes the default for queries by name, `apply`, `kubectl`, Helm, faults and
-   * `traffic`, like the namespace of a kubeconfig's context. A config file cannot set this option. Default `'default'`.
+   * `traffic`, like the namespace of a kubeconfig's context. Default `'default'`.
    */
   namespace: v.optional(namespaceSchema),
   /**
@@ -219,6 +220,13 @@ const clusterFieldsSchema = closedObject({
    * option. Default: none.
    */
   manifests: v.optional(manifestsSchema),
+  /**
+   * The objects that your cluster has and your manifests lack, each with the keys of a Secret or a ConfigMap, such as
+   * `{ 'namespace/books': [], 'books/secret/ledger-database': ['url'] }`. The simulator creates a placeholder for each.
+   * With this option, even if it is empty, the set-up fails if the manifests refer to any other missing object or key.
+   * Default: none, and a test only warns about a missing object.
+   */
+  provided: v.optional(providedSchema),
 
   /** The Kubernetes release, from `'1.32'` to `'1.37'`. A patch number is ignored. Default `'1.36'`. */
   kubernetesVersion: v.optional(kubernetesVersionSchema, DEFAULT_KUBERNETES_VERSION),
@@ -312,7 +320,10 @@ const clusterFieldsSchema = closedObject({
   logging: v.optional(booleanSchema, false),
   /** The Pod manifests, as YAML or objects, in each node's /etc/kubernetes/manifests, by node name. Default: none. */
   staticPods: v.optional(mapOf(listOf(yamlOrObject<Manifest>('Pod'))), {}),
-  /** Runs metrics-server, which `kubectl top` and HorizontalPodAutoscalers need. Default false. */
+  /**
+   * Runs metrics-server, which `kubectl top` and HorizontalPodAutoscalers need. Default: whether the option
+   * `manifests` has a HorizontalPodAutoscaler.
+   */
   metricsServer: v.optional(booleanSchema, false),
   /**
    * Host names outside the cluster that pods can resolve and that answer requests, such as `['payments']`. A Service
@@ -321,7 +332,7 @@ const clusterFieldsSchema = closedObject({
   externalHosts: v.optional(listOf(stringSchema), []),
   /**
    * Installs an ingress controller in the namespace `ingress-nginx`. It serves the Ingresses of every IngressClass.
-   * Default false.
+   * Default: whether the option `manifests` has an Ingress or an HTTPRoute, and no IngressClass.
    */
   ingress: v.optional(booleanSchema, false),
   /**
@@ -439,15 +450,35 @@ const clusterFieldsSchema = closedObject({
 
 export const clusterOptionsSchema = closedObject(clusterFieldsSchema.entries, CLUSTER_OPTION_CURES)
 
+/**
+ * The object that has called for each add-on that the simulator turned on. It is no option, but it travels with the
+ * options, so that workers and replays list the assumption.
+ *
+ * @internal
+ */
+export const inferredAddOnsSchema = v.optional(
+  closedObject({ ingress: v.exactOptional(stringSchema), metricsServer: v.exactOptional(stringSchema) }),
+)
+
+/** @internal */
+type InferredAddOns = v.InferOutput<typeof inferredAddOnsSchema>
+
 /** The options of `createCluster`, and of the cluster of a scenario. All of them are optional. */
-export interface ClusterOptions extends Readonly<v.InferInput<typeof clusterOptionsSchema>> {}
+export interface ClusterOptions extends Readonly<v.InferInput<typeof clusterOptionsSchema>> {
+  /** @internal */
+  readonly inferredAddOns?: InferredAddOns | undefined
+}
 
 /** The options that say what to do after the boot. A cluster records them as operations, and does not store them. */
-export type SetupOptions = Pick<ClusterOptions, 'namespace' | 'manifests'>
+export type SetupOptions = Pick<ClusterOptions, 'namespace' | 'manifests' | 'provided'>
 
 /**
  * The options of a cluster with the defaults filled in, as in `cluster.options`. You can pass them to `createCluster`
- * again. `diskTime`, `bootTime`, `epoch` and `latencies` are in milliseconds. `namespace` and `manifests` are left out.
+ * again. `diskTime`, `bootTime`, `epoch` and `latencies` are in milliseconds. `namespace`, `manifests` and
+ * `provided` are left out.
  */
 export interface ResolvedClusterOptions
-  extends Omit<Readonly<v.InferOutput<typeof clusterOptionsSchema>>, keyof SetupOptions> {}
+  extends Omit<Readonly<v.InferOutput<typeof clusterOptionsSchema>>, keyof SetupOptions> {
+  /** @internal */
+  readonly inferredAddOns?: InferredAddOns | undefined
+}

@@ -9,7 +9,7 @@ import {
   type SimulatorAssumption,
 } from '#api/assumptions/assumption'
 import { CPU_AUTOSCALER_TOPIC } from '#api/assumptions/cpu-autoscalers'
-import { SIMULATION_GAPS } from '#api/assumptions/features'
+import { SIMULATION_GAPS, type SimulationGapId } from '#api/assumptions/features'
 import { OPERATED_KINDS } from '#api/assumptions/operated-kinds'
 import { findGateSpec, isEnabledByDefault, resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
@@ -20,6 +20,7 @@ import { getCloudProvider } from '../options/cloud-options.ts'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { detectGatedFieldsInDump, detectOtherDumpRelease, getNodesFromClusterDump } from '../topology/dump.ts'
 import { parseStaticPod } from '../topology/static-pods.ts'
+import { isProvided } from './provided-objects.ts'
 
 /** Thrown when the cluster meets a feature that is not simulated, if the cluster option `unmodelled` is `'error'`. */
 export class UnmodelledFeatureError extends UsageError {
@@ -51,6 +52,7 @@ const listOptionAssumptions = memoizeByIdentity((options: ResolvedClusterOptions
   const uses = [
     ...detectNewerRelease(options),
     ...detectStoredGates(options),
+    ...detectInferredAddOns(options),
     ...detectOtherDumpRelease(objects, features.release),
     ...(getNodesFromClusterDump(objects).size > 0 ? detectGatedFieldsInDump(objects, getApiProfile(features)) : []),
     ...Object.entries(staticPods).flatMap(([node, manifests]) =>
@@ -64,6 +66,14 @@ export const toSimulatorAssumption = (use: SimulationGapOccurrence): SimulatorAs
   ...use,
   ...SIMULATION_GAPS[use.feature],
 })
+
+/** A later option may have turned an inferred add-on off again. */
+const detectInferredAddOns = (options: ResolvedClusterOptions): readonly SimulationGapOccurrence[] =>
+  (['ingress', 'metricsServer'] as const).flatMap((name) => {
+    const object = options.inferredAddOns?.[name]
+    if (object === undefined || !options[name]) return []
+    return { feature: 'inferred-add-on', object, field: 'kind', detail: `${name}: true` }
+  })
 
 /** Reports a release that is newer than the default one. */
 const detectNewerRelease = ({ kubernetesVersion }: ResolvedClusterOptions): readonly SimulationGapOccurrence[] =>
@@ -129,6 +139,13 @@ export const isMissingAddress = ({ feature }: SimulationGapOccurrence): boolean 
 
 export const isUnmodelledBehaviour = ({ category }: SimulatorAssumption): boolean => category === 'unmodelled'
 
+/**
+ * Whether a passing test prints the assumption. Most guesses are left out, but the retries that the simulator assumes
+ * of another ingress controller may be the only reason for the pass.
+ */
+export const isShownOnPass = (assumption: SimulatorAssumption): boolean =>
+  isUnmodelledBehaviour(assumption) || assumption.feature === 'ingress-class'
+
 export const formatSimulationGapOccurrence = ({ object, field, detail }: SimulationGapOccurrence): string =>
   `${object} ${field}${detail === undefined ? '' : ` (${detail})`}`
 
@@ -173,5 +190,17 @@ export function listClusterAssumptions(
   options: ResolvedClusterOptions,
 ): readonly SimulatorAssumption[] {
   const all = mergeSimulatorAssumptions(listOptionAssumptions(options), listSimulatorAssumptions(system))
-  return all.filter((assumption) => !isModelledWithOptions(assumption, options))
+  return all.filter((assumption) => !isModelledWithOptions(assumption, options) && !isDeclared(assumption, system))
 }
+
+/** The features that say only that something else operates an object. */
+const PLATFORM_FEATURES: readonly SimulationGapId[] = [
+  'workload-operator',
+  'operator',
+  'missing-crd',
+  'csi-driver',
+  'remote-volume',
+]
+
+const isDeclared = ({ feature, object }: SimulationGapOccurrence, system: ActorSystem): boolean =>
+  PLATFORM_FEATURES.includes(feature) && isProvided(system, object)

@@ -14,7 +14,7 @@ import { isRunningUnsimulatedProgram, isShortLivedProgram } from '#machines/cont
 import { ruleAllows } from '#machines/control-plane/kube-apiserver/rbac/rules'
 import { buildContainerInput } from '#machines/node/container-runtime/containerd/containers'
 import { type ContainerdContext, getContainerAddress } from '#machines/node/container-runtime/containerd/context'
-import { isHook } from '#manifests/hooks'
+import { isHook, toOrdinaryManifest } from '#manifests/hooks'
 import { findMissingObjects, findPodSpec, listEntries, listMounts, listPodReferences } from '#manifests/placeholders'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
 import type { ContainerManifestSource } from '#protocol/cri'
@@ -45,9 +45,7 @@ export interface ExpectedWrite {
 export function listExpectedWrites(manifests: readonly ManifestObject[]): ExpectedWrite[] {
   const workloads = manifests.filter(({ object }) => hasPodTemplate(object))
   // `findMissingObjects` would skip what the hooks of tests and upgrades need.
-  const hooks = workloads.filter(isHook).map(({ resource, object }) => {
-    return { resource, object: { ...object, metadata: { ...object.metadata, annotations: {} } } }
-  })
+  const hooks = workloads.filter(isHook).map(toOrdinaryManifest)
   return findMissingObjects([...manifests, ...hooks]).flatMap(({ placeholder }) => {
     if (!['secrets', 'configmaps'].includes(placeholder.resource)) return []
     const writers = workloads.filter(({ object }) => canStartWithout(object, placeholder.object)).map(toWriter)

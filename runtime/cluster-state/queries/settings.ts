@@ -11,7 +11,7 @@ import {
 } from '#machines/node/kubelet/pod/environment'
 import { listEnvConfigMapAndSecretKeys, listProjections } from '#machines/node/kubelet/pod/references'
 import { cleanSubPath } from '#machines/node/kubelet/pod/sub-paths'
-import { getPlaceholderReason } from '#manifests/placeholders'
+import { getPlaceholderReason, hasUnknownKeys } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
 import type { ApiObject, ConfigMap, core, Pod } from '#protocol/objects'
 import type { ObjectHistory } from './object-history.ts'
@@ -160,9 +160,7 @@ function resolveSettings(cluster: SettingSource, pod: Pod, container: core.Conta
   if ('error' in result) return undefined
   const variables = Object.fromEntries(result.variables.map(({ key, value }) => [key, value]))
   const files = listMountedFiles(cluster, { object: { ...pod, spec: { ...pod.spec, containers: [container] } } as Pod })
-  const unknown = listEnvConfigMapAndSecretKeys({ ...container, env: [] }).filter(
-    (key) => getPlaceholderReason(sources[key]) === 'assumed',
-  )
+  const unknown = listEnvConfigMapAndSecretKeys({ ...container, env: [] }).filter((key) => hasUnknownKeys(sources[key]))
   const security = { ...pod.spec.securityContext, ...container.securityContext }
   return [
     ...result.variables.map(({ key, value }) => createSetting('variable', key, value)),

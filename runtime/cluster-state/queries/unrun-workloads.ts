@@ -1,9 +1,12 @@
 /** Finds the custom resources that ask for pods, such as Argo's Rollout, and that no controller has acted on. */
 import { findOperatedKind } from '#api/assumptions/operated-kinds'
 import type { ApiObject, core } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { hasControllerForCrd } from './assumptions.ts'
 import type { ObjectReader } from './object-reader.ts'
+import { getId } from './pod-templates.ts'
+import { isProvided } from './provided-objects.ts'
 import { WORKLOAD_RESOURCES } from './workloads.ts'
 
 /** Nothing has validated these fields. */
@@ -26,11 +29,13 @@ export function isAwaitingPods(object: ApiObject): boolean {
   return describesPods && spec?.replicas !== 0 && !hasStatus(object)
 }
 
+/** A custom resource that the option `provided` lists counts as ready. */
 export function listUnrunWorkloads(cluster: {
   readonly reader: ObjectReader
+  readonly system: Pick<ActorSystem, 'notes'>
   readonly options: ResolvedClusterOptions
 }): ApiObject[] {
-  const { reader, options } = cluster
+  const { reader, system, options } = cluster
   // A real cluster has its own controllers.
   if (reader.mirror !== undefined) return []
   const waiting = reader.profile.resources
@@ -38,7 +43,7 @@ export function listUnrunWorkloads(cluster: {
       ({ custom, name }) => custom && !hasControllerForCrd(options.controllers, `CustomResourceDefinition/${name}`),
     )
     .flatMap((resource) => reader.list(resource))
-    .filter(isAwaitingPods)
+    .filter((object) => isAwaitingPods(object) && !isProvided(system, getId(object)))
   if (waiting.length === 0) return []
   // An operator that runs as a program or outside the simulation shows itself only through what it writes.
   const references = WORKLOAD_RESOURCES.flatMap((resource) => reader.list(resource)).flatMap(

@@ -8,9 +8,9 @@
  */
 
 import { REMOVAL_TOPICS, recordRemoval } from '#api/meta/removed-workloads'
-import { isSystemWorkload } from '#machines/addons/kubeadm/manifests'
 import { type ApiObject, type Job, objectKey, type Pod } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { isAddon } from './addons.ts'
 import type { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
 import { getId } from './pod-templates.ts'
@@ -66,7 +66,7 @@ export function assessClusterWorkloads(cluster: WorkloadSource, clockMs: number,
   const stored = ([] as ApiObject[]).concat(...WORKLOAD_RESOURCES.map((resource) => cluster.get(resource)))
   const all = [...stored, ...listRemovedWorkloads(cluster, stored)]
   if (only !== undefined) return assessWorkloadReadiness(all, clockMs).filter(({ id }) => id === only)
-  return assessWorkloadReadiness(all, clockMs, { onlyTopLevel: true }).filter(({ object }) => !isSystemWorkload(object))
+  return assessWorkloadReadiness(all, clockMs, { onlyTopLevel: true }).filter(({ object }) => !isAddon(object))
 }
 
 /** Why a verdict on `workloads` says nothing about an object's containers, by `Kind/namespace/name`. */

@@ -1,6 +1,7 @@
 /** The rule for the TLS Secrets of Ingresses and Gateways. */
-import { GATEWAYS, type Gateway, isReferencePermitted, listItems } from '#machines/addons/ingress/gateway-api'
-import { INGRESSES, type Ingress } from '#machines/addons/ingress/routing'
+import { GATEWAYS, isReferencePermitted } from '#machines/addons/ingress/gateway-api'
+import { INGRESSES } from '#machines/addons/ingress/routing'
+import { type CertificateUse, isIssuedForAny, listCertificates } from '#manifests/certificates'
 import { findGeneratedSecret } from '#manifests/generated-secrets'
 import { getKeys } from '#manifests/placeholders'
 import { type ApiObject, objectKey } from '#protocol/objects'
@@ -15,33 +16,6 @@ import {
   type ReferenceRule,
 } from './rule.ts'
 import { listCustomHistory, mayActIn, mayOperatorCreate, wasGranted } from './suppliers.ts'
-
-interface CertificateUse {
-  readonly from: ApiObject
-  readonly name: string
-  readonly namespace: string | undefined
-}
-
-function listIngressCertificates(from: Ingress): CertificateUse[] {
-  const { namespace, annotations } = from.metadata
-  if (annotations?.['nginx.ingress.kubernetes.io/ssl-passthrough'] === 'true') return []
-  // An entry without a name asks for the controller's default certificate.
-  return (from.spec?.tls ?? []).flatMap(({ secretName: name }) => (name ? { from, name, namespace } : []))
-}
-
-const listGatewayCertificates = (from: Gateway): CertificateUse[] =>
-  listItems(from.spec?.listeners)
-    .filter(({ tls }) => tls?.mode !== 'Passthrough')
-    .flatMap(({ tls }) => listItems(tls?.certificateRefs))
-    .filter(({ kind = 'Secret' }) => kind === 'Secret')
-    .map(({ name, namespace = from.metadata.namespace }) => ({ from, name: String(name), namespace }))
-
-/** Whether cert-manager issues the certificate. It does so only in the namespace of the annotated object. */
-function isIssued({ from: { metadata }, namespace }: CertificateUse): boolean {
-  const { annotations = {} } = metadata
-  const issuer = annotations['cert-manager.io/issuer'] || annotations['cert-manager.io/cluster-issuer']
-  return metadata.namespace === namespace && (Boolean(issuer) || annotations['kubernetes.io/tls-acme'] === 'true')
-}
 
 /** The annotations with which Reflector, kubernetes-replicator and Config Syncer copy a Secret to other namespaces. */
 const COPY_ANNOTATION = /reflection-auto-enabled|mittwald\.de\/replicate-to|kubed\.appscode\.com\/sync/
@@ -68,9 +42,9 @@ function isSupplied(history: ObjectHistory, { name, namespace }: CertificateUse)
   )
 }
 
-function findProblem(history: ObjectHistory, use: CertificateUse, issued: readonly CertificateUse[]) {
+function findProblem(history: ObjectHistory, use: CertificateUse, uses: readonly CertificateUse[]) {
   const { from, name, namespace } = use
-  if (!issued.some((each) => each.name === name && each.namespace === namespace) && !isSupplied(history, use)) {
+  if (!isIssuedForAny(uses, use) && !isSupplied(history, use)) {
     const certificates = history.list('secrets').filter((secret) => getKeys(secret).includes('tls.crt'))
     const candidates = listNeighbours(certificates, name, namespace).map(objectKey)
     return {
@@ -84,16 +58,13 @@ function findProblem(history: ObjectHistory, use: CertificateUse, issued: readon
 
 export const tlsSecret: ReferenceRule = {
   resolve(history) {
-    const uses = [
-      ...history.list(INGRESSES).flatMap(listIngressCertificates),
-      ...history.list(GATEWAYS).flatMap(listGatewayCertificates),
-    ]
-    const issued = uses.filter(isIssued)
+    const uses = [...history.list(INGRESSES), ...history.list(GATEWAYS)].flatMap(listCertificates)
     return uses.map((use) => ({
       from: use.from,
       claim: `takes a certificate from the Secret ${use.namespace}/${use.name}`,
-      ...findProblem(history, use, issued),
+      target: `Secret/${use.namespace}/${use.name}`,
+      ...findProblem(history, use, uses),
     }))
   },
-  fix: 'Correct the name, or add the missing object to the test.',
+  fix: 'Correct the name, or add the missing object to the test. If your cluster has it, list it under the option `provided`.',
 }

@@ -7,11 +7,13 @@ import { scaleTarget } from './autoscalers.ts'
 import { tlsSecret } from './certificates.ts'
 import { subPathKey, variableOrder } from './containers.ts'
 import { clusterHost } from './hosts.ts'
+import { requiredObject } from './objects.ts'
 import { ingressClass, routeBackend, routeParent } from './routes.ts'
 import type { ReferenceOptions, ReferenceRule } from './rule.ts'
 import { namedTargetPort, podSelector, sharedSelector } from './selectors.ts'
 
 const REFERENCE_RULES: readonly ReferenceRule[] = [
+  requiredObject,
   scaleTarget,
   podSelector,
   sharedSelector,
@@ -25,7 +27,10 @@ const REFERENCE_RULES: readonly ReferenceRule[] = [
   variableOrder,
 ]
 
-interface ReferenceResult {
+/** The rules for the objects that the option `provided` can list. */
+export const PLATFORM_RULES: readonly ReferenceRule[] = [requiredObject, tlsSecret]
+
+export interface ReferenceResult {
   /** The object that has the reference, as `Kind/namespace/name`. */
   readonly object: string
   /** Says what refers to what, and identifies the reference across runs. */
@@ -36,15 +41,22 @@ interface ReferenceResult {
   readonly fix: string
   /** As in `Reference`. */
   readonly missingService: string | undefined
+  /** As in `Reference`. */
+  readonly target: string | undefined
 }
 
 /** Resolves every reference that a rule knows. Of those with the same description, a broken one is kept. */
-export function resolveReferences(history: ObjectHistory, options: ReferenceOptions): ReferenceResult[] {
-  const results = REFERENCE_RULES.flatMap((rule) =>
-    rule.resolve(history, options).map(({ from, claim, problem, missingService, fix = rule.fix }) => {
+export function resolveReferences(
+  history: ObjectHistory,
+  options: ReferenceOptions,
+  rules = REFERENCE_RULES,
+): ReferenceResult[] {
+  const results = rules.flatMap((rule) =>
+    rule.resolve(history, options).map(({ from, claim, problem, missingService, target, fix = rule.fix }) => {
       const object = getId(from)
       const description = `${object} ${claim}`
-      return { object, description, missingService, fix, message: problem && `${description}, but ${problem}.` }
+      const message = problem && `${description}, but ${problem}.`
+      return { object, description, missingService, target, fix, message }
     }),
   )
   return groupBy(results, ({ description }) => description).map((all) => all.find(({ message }) => message) ?? all[0])

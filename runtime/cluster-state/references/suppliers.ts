@@ -1,5 +1,6 @@
 /** Tells what operators and programs that the simulator does not run may add to a cluster. */
 import { distance } from 'fastest-levenshtein'
+import { isMonitoringKind } from '#api/assumptions/monitoring-kinds'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import type { Labels } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
@@ -21,6 +22,7 @@ const KINDS_WITHOUT_PODS =
 export function mayCreatePods(object: ApiObject): boolean {
   const { apiVersion, kind } = object
   if (getNotRenderedReason(object) !== undefined) return true
+  if (isMonitoringKind(apiVersion.split('/')[0] ?? '', kind)) return false
   const isArgoApplication = kind === 'Application' && apiVersion.startsWith('argoproj.io/')
   const isInKnownGroup = GROUPS_WITHOUT_PODS.some((group) => `.${apiVersion}`.includes(`.${group}/`))
   return !isArgoApplication && !isInKnownGroup && !KINDS_WITHOUT_PODS.test(kind)

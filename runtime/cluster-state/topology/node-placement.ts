@@ -61,6 +61,18 @@ export function getCloudInstance(options: ResolvedClusterOptions, host: string):
   return { name: host, zone, pool: pool.name, instanceType, privateIP: getHostIp(host), state: 'running' }
 }
 
+const listPoolTaints = (pool: ResolvedNodePool, options: ResolvedClusterOptions) => [
+  ...((pool.spot && getCloudProvider(options)?.spot?.taints) || []),
+  ...(pool.taints ?? []),
+]
+
+/** Lists the taints that an add-on must tolerate in order to run. There are none if any node starts without a taint. */
+export function listUnavoidableTaints(options: ResolvedClusterOptions) {
+  const pools = listNodePools(options)
+  const hasOpenNode = pools.some((pool) => pool.size > 0 && listPoolTaints(pool, options).length === 0)
+  return hasOpenNode ? [] : pools.flatMap((pool) => listPoolTaints(pool, options))
+}
+
 /** Adds the labels, taints and capacity of a worker's pool and zone to the input of its kubelet. */
 export function withNodePlacement(input: KubeletInput, options: ResolvedClusterOptions): KubeletInput {
   const { pool, zone } = getNodePlacement(options, input.node)
@@ -82,11 +94,6 @@ export function withNodePlacement(input: KubeletInput, options: ResolvedClusterO
       ...pool.labels,
       ...input.labels,
     },
-    taints: [
-      ...input.taints,
-      ...(spot?.taints ?? []),
-      ...(pool.taints ?? []),
-      ...(provider ? [UNINITIALIZED_TAINT] : []),
-    ],
+    taints: [...input.taints, ...listPoolTaints(pool, options), ...(provider ? [UNINITIALIZED_TAINT] : [])],
   }
 }

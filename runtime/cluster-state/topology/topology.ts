@@ -63,6 +63,7 @@ import type { ResolvedClusterOptions } from '../options/options.ts'
 import { withAddons } from './addon-topology.ts'
 import { buildCloudApiInput, buildCloudControllerManagerInput } from './cloud-topology.ts'
 import { getNodesFromClusterDump } from './dump.ts'
+import { listUnavoidableTaints } from './node-placement.ts'
 import { getCloudStorageObjects } from './storage.ts'
 
 /** A host and the processes that it starts at boot. */
@@ -306,7 +307,8 @@ function createCloudControllerManagerUnits(host: string, options: ResolvedCluste
 const ingressInstallerActor = defineActor<AddonInstallerProtocol>('ingress-installer')
 
 function createIngressInstallerUnit(options: ResolvedClusterOptions): HostUnitInput {
-  const requests = buildIngressInstallRequests(options.cloud === undefined ? 'NodePort' : 'LoadBalancer')
+  const type = options.cloud === undefined ? 'NodePort' : 'LoadBalancer'
+  const requests = buildIngressInstallRequests(type, listUnavoidableTaints(options))
   const input = { apiserver: getControlPlaneEndpoint(options), requests }
   return createHostServiceUnit(
     ingressInstallerActor.at('workstation'),

@@ -1,9 +1,10 @@
 import * as v from 'valibot'
 import { checkArguments } from '#actor-model/options/arguments'
 import { parseOptions } from '#actor-model/options/parse'
-import { closedObject, openObject, stringSchema } from '#base/schema'
+import { closedObject, expecting, listOf, openObject, stringOf, stringSchema } from '#base/schema'
 import {
   type ClusterOptions,
+  InvalidOptionsError,
   type ResolvedClusterOptions,
   resolveClusterOptions,
   type SetupOptions,
@@ -23,20 +24,56 @@ const fileSchema = closedObject({
   $schema: v.exactOptional(stringSchema),
 })
 
-const { namespace: _namespace, manifests: _manifests, ...bootEntries } = clusterOptionsSchema.entries
+const pathSchema = stringOf('a path, relative to the config file')
+const assignmentSchema = stringOf('KEY=VALUE, such as replicaCount=3', (text) => /^[^=]+=/.test(text))
 
-const SETUP_OPTION_CURES: Readonly<Record<keyof SetupOptions, string>> = {
-  namespace: "a config file cannot set it. Pass --namespace, or give a test the cluster option namespace: 'shop'",
-  manifests:
-    "a config file cannot set it. Name the paths on the command line, or give a test the cluster option manifests: 'k8s/'",
+const { namespace, provided, manifests: _manifests, ...bootEntries } = clusterOptionsSchema.entries
+
+/** The keys that describe the user's application. The paths are checked when the manifests are read. */
+const applicationSchema = closedObject({
+  /**
+   * The files, folders, kustomizations and Helm charts of your application, relative to this file. `loadConfig` reads
+   * them, and so does a command if neither its arguments nor its test name any manifests.
+   */
+  manifests: v.optional(
+    v.pipe(
+      listOf(pathSchema, expecting('a list of paths, such as [k8s/]')),
+      v.minLength(1, 'is empty; name at least one path, or remove this key'),
+    ),
+  ),
+  /** The namespace of objects that name none, which is also the default namespace of a test. Default `'default'`. */
+  namespace: v.optional(namespace.wrapped),
+  /**
+   * Values files for the Helm charts among `manifests`; later ones take precedence. Each must lie below the folder of
+   * this file, or in the repository of the charts.
+   */
+  values: v.optional(listOf(pathSchema, expecting('a list of files, such as [values-prod.yaml]'))),
+  /** Helm values such as `replicaCount=3`, which take precedence over the values files. */
+  set: v.optional(listOf(assignmentSchema, expecting('a list such as [replicaCount=3]'))),
+  /** The name of the Helm release. Default: the name of the chart's folder or archive. */
+  release: v.optional(stringOf('the name of a Helm release')),
+  /** A folder with the charts that Flux and Argo CD objects name, as `NAME-VERSION.tgz`. Default: Helm's cache. */
+  chartCache: v.optional(pathSchema),
+  provided,
+})
+
+/** The keys of a config file that say where the application's manifests are, and how to install them. */
+export type ApplicationSettings = Readonly<v.InferOutput<typeof applicationSchema>>
+
+const PERMISSION_CURES = {
+  allowRemote: 'a config file cannot allow downloads. Pass --allow-remote, or call loadManifests with this option',
+  enableHelm: 'a config file cannot allow this. Pass --enable-helm, or call loadManifests with this option',
+  assumeMissing: 'list the missing objects under "provided", or pass --assume-missing',
 }
 
-export const configSchema = closedObject({ ...bootEntries, ...fileSchema.entries })
+export const configSchema = closedObject({ ...applicationSchema.entries, ...bootEntries, ...fileSchema.entries })
 
 /** The contents of `orrery.config.ts` or `orrery.config.yaml`. A scenario's options and CLI flags take precedence. */
-export type OrreryConfig = Omit<ClusterOptions, keyof SetupOptions> & Readonly<v.InferInput<typeof fileSchema>>
+export type OrreryConfig = Omit<ClusterOptions, keyof SetupOptions> &
+  Readonly<v.InferInput<typeof applicationSchema>> &
+  Readonly<v.InferInput<typeof fileSchema>>
 
-/** The options that a config file sets. */
+/** The options that a config file sets, apart from its `ApplicationSettings`. */
 export type ParsedConfig = Partial<ResolvedClusterOptions> & {
   readonly check?: CheckSettings
   readonly warnings?: WarningLevels
@@ -47,21 +84,29 @@ export type ParsedConfig = Partial<ResolvedClusterOptions> & {
  *
  * @throws {InvalidOptionsError} When an option is unknown or invalid.
  */
-export function parseConfig(input: unknown): ParsedConfig {
+export function parseConfig(input: unknown): { values: ParsedConfig; application: ApplicationSettings } {
   const schema = closedObject(
     {
       ...configSchema.entries,
       check: v.exactOptional(getCheckSettingsSchema(Object(input).check)),
     },
-    { ...CLUSTER_OPTION_CURES, ...SETUP_OPTION_CURES },
+    { ...CLUSTER_OPTION_CURES, ...PERMISSION_CURES },
   )
   const { check, warnings, $schema, ...options } = parseOptions(schema, input)
   const config = input as OrreryConfig
   // An explicit undefined counts as omitted, except for a rate limit, which it removes.
   const isGiven = (name: string, value: unknown) => Reflect.get(config, name) !== undefined || value === 'unlimited'
-  const given = Object.fromEntries(Object.entries(options).filter(([name, value]) => isGiven(name, value)))
+  const entries = Object.entries(options).filter(([name, value]) => isGiven(name, value))
+  const given = Object.fromEntries(entries.filter(([name]) => name in bootEntries))
+  const application: ApplicationSettings = Object.fromEntries(entries.filter(([name]) => !(name in bootEntries)))
   resolveClusterOptions(given)
-  return { ...given, ...(config.check && { check: config.check }), ...(warnings && { warnings }) }
+  const chartKey = (['values', 'set', 'release'] as const).find((name) => application[name]?.length)
+  if (chartKey !== undefined && application.manifests === undefined)
+    throw InvalidOptionsError.at([chartKey], 'applies to the charts under "manifests", which this file lacks')
+  return {
+    values: { ...given, ...(config.check && { check: config.check }), ...(warnings && { warnings }) },
+    application,
+  }
 }
 
 /**

@@ -152,9 +152,16 @@ export const WARNINGS = {
   'broken-reference': {
     group: 'Setup',
     meaning:
-      'An object [refers to something](#references) that never existed during the test, or never fitted. For example, an Ingress routes to a misspelt Service. Kubernetes accepts such an object without an error.',
-    cure: 'Correct the reference. If your platform supplies the missing object, add that object to the test, or turn the warning off for the object that refers to it.',
+      'An object [refers to something](#references) that never existed during the test, or never fitted. For example, an Ingress routes to a misspelt Service, or a CronJob reads a Secret that does not exist. Kubernetes accepts such an object without an error.',
+    cure: 'Correct the reference. If your platform supplies the missing object, list it under the option `provided`, add it to the test, or turn the warning off for the object that refers to it.',
     subject: 'the object that has the reference, such as `Ingress/default/web`',
+  },
+  'missing-topology': {
+    group: 'Setup',
+    meaning:
+      'A topology spread constraint, or a required pod affinity or anti-affinity, has a `topologyKey` that no node ever had as a label. The default nodes have no zone and no region. Without the label, an anti-affinity keeps no pods apart, `ScheduleAnyway` spreads nothing, and an affinity or `DoNotSchedule` lets the pod run nowhere. So the verdict may differ on your real cluster.',
+    cure: 'For a zone or a region, set the cluster option `zones`, or pass `--zones`. For another key, correct its spelling, or give the nodes that label with `labels` in the `nodePools` option.',
+    subject: 'the key, such as `topology.kubernetes.io/zone`',
   },
   'undeclared-port': {
     group: 'Setup',
@@ -213,7 +220,7 @@ export const WARNINGS = {
   kubectl: {
     group: 'Setup',
     meaning:
-      '`apply`, kubectl or Helm printed a warning, for example about a deprecated API or about `memory: 256m`. Or a kubectl command selected no object, so it changed nothing and its effect was not tested.',
+      '`apply`, kubectl or Helm printed a warning, for example about a deprecated API, about `memory: 256m`, or about an object that a chart renders twice. Or a kubectl command selected no object, so it changed nothing and its effect was not tested.',
     cure: 'Correct the command or the manifest. If `kubectl delete` may rightly find nothing to delete, add `--ignore-not-found`.',
     subject: 'the verb, such as `apply` or `install`',
   },
@@ -370,14 +377,8 @@ export const WARNINGS = {
   'untested-object': {
     group: 'Command line',
     meaning:
-      '`orrery run` or `orrery check` could not test an object, such as a workload that has no pods. The result of the command says nothing about that object.',
+      '`orrery run` or `orrery check` could not test an object, such as a workload that has no pods. Any test also warns of a Flux or Argo CD application that was not rendered. The result says nothing about that object.',
     cure: 'The warning says what to change. For example, give a Deployment at least one replica, or give a DaemonSet a node that it matches. If the object is meant to be idle, you can turn the warning off for `orrery run`.',
-  },
-  'missing-object': {
-    group: 'Command line',
-    meaning:
-      'The manifests that you gave to `orrery run` refer to an object, such as a Secret, that they do not define. Whatever needs the object may not start or work on a real cluster.',
-    cure: 'Add the object to your manifests, or correct the name. If an operator or a container creates the object, pass `--assume-missing`.',
   },
   'late-exit': {
     group: 'Command line',
@@ -464,3 +465,31 @@ const idSchema = v.pipe(
 )
 
 export const warningLevelsSchema: v.GenericSchema<WarningLevels> = mapOf(oneOf(['warn', 'fail', 'off']), idSchema)
+
+/**
+ * The key under which `loadConfig` adds the config file's `warnings` to the cluster options that it returns. They are an
+ * option of the test, which takes them from there. A symbol survives `{ ...options }`, and no validation sees it.
+ */
+export const CONFIGURED_WARNINGS = Symbol.for('kube-orrery.configured-warnings')
+
+/** Gives a test the `warnings` of the config file from which its cluster options came. Its own take precedence. */
+export function withConfiguredWarnings<Test extends { readonly warnings?: WarningLevels | undefined }>(
+  test: Test,
+  clusterOptions: unknown,
+): Test {
+  const configured: WarningLevels | undefined = Object(clusterOptions)[CONFIGURED_WARNINGS]
+  return configured === undefined ? test : { ...test, warnings: mergeWarningLevels(configured, test.warnings) }
+}
+
+/** By the resolved options of a cluster, which its forks share. */
+const configuredWarningsOfClusters = new WeakMap<object, WarningLevels>()
+
+/** Remembers the config file's `warnings` for a model whose `setup` has created the cluster from these options. */
+export function noteConfiguredWarnings(cluster: { readonly options: object }, givenOptions: object): void {
+  const configured: WarningLevels | undefined = Reflect.get(givenOptions, CONFIGURED_WARNINGS)
+  if (configured !== undefined) configuredWarningsOfClusters.set(cluster.options, configured)
+}
+
+/** Returns the `warnings` of the config file from which `createCluster` got its options, if any. */
+export const findConfiguredWarnings = (cluster: { readonly options: object }): WarningLevels | undefined =>
+  configuredWarningsOfClusters.get(cluster.options)

@@ -30,6 +30,9 @@ function parseArgument(arg: string, previous = ''): { readonly prefix: string; r
   return { prefix, assignments }
 }
 
+/** Splits the argument of one `--set` into its paths and values. A value keeps its escapes. */
+export const splitSetArgument = (text: string): Assignment[] => parseArgument(text, '--set').assignments
+
 export interface RedactedLine {
   readonly title: string
   /** The values that `title` hides. */

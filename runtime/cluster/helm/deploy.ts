@@ -1,6 +1,7 @@
 /** `helm install`, `upgrade` and `rollback` (Helm's pkg/action). Each adds a revision. */
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { isAlreadyExists } from '#client/errors'
+import { listRepeatedObjects } from '#manifests/duplicates'
 import type { ManifestObject } from '#protocol/kubectl'
 import { RELEASE_NAME_ANNOTATION, RELEASE_NAMESPACE_ANNOTATION } from '#runtime/cluster-state/queries/release-view'
 import { listRemovedManifests } from '../install/prune.ts'
@@ -29,6 +30,7 @@ export function install(session: HelmSession, history: readonly Revision[]): str
   const plan = { ...planRelease(session, 'install'), version: (last?.version ?? 0) + 1 }
   const release = startRevision(session, plan, 'install', 'Initial install underway')
   const objects = listOwnedObjects(session, release)
+  warnOfRepeatedObjects(session, release)
   const adopted = objects.filter((each) => exists(session, each))
   if (command.createNamespace) {
     const metadata = { name: command.namespace, labels: { name: command.namespace } }
@@ -70,6 +72,7 @@ export function upgrade(session: HelmSession, history: readonly Revision[]): str
   const release = startRevision(session, plan, 'upgrade', 'Preparing upgrade', current)
   const originals = session.listObjects(current)
   const objects = listOwnedObjects(session, release)
+  warnOfRepeatedObjects(session, release)
   const adopted = listRemovedManifests(objects, originals).filter((each) => exists(session, each))
   storage.removeLeastRecent(history, command.historyMax)
   storage.create(release)
@@ -186,6 +189,14 @@ function update(
 ): void {
   const { forceConflicts } = session.command
   session.client.update(originals, targets, { isServerSide: session.isServerSide(release), forceConflicts })
+}
+
+/** The real Helm is silent about a repeated object, although the outcome depends on its version. */
+function warnOfRepeatedObjects(session: HelmSession, release: Release): void {
+  for (const repeated of listRepeatedObjects(session.listObjectsAndHooks(release), () => true)) {
+    session.warnings.add(repeated.warning)
+    session.client.warnedObjects.push(repeated)
+  }
 }
 
 const exists = ({ cluster }: HelmSession, manifest: ManifestObject): boolean =>

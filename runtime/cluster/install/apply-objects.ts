@@ -3,13 +3,15 @@
 import type { Duration } from '#actor-model/options/duration'
 import { isAnnotationWarning } from '#api/assumptions/annotations'
 import { exceedsAnnotationLimit } from '#machines/kubectl/apply-patch'
+import { listRepeatedObjects } from '#manifests/duplicates'
+import { describeMissingObject, listPlatformObjects } from '#manifests/platform-objects'
 import type { LocatedManifest } from '#manifests/problems'
 import { formatRejection, getManifestId } from '#manifests/source-position'
 import type { KubectlFailure, ManifestObject } from '#protocol/kubectl'
 import { getRedactor } from '#runtime/inspection/redaction/cluster-redactor'
 import { createCommandLine } from '../commands/kubectl-line.ts'
 import { formatCommandFailure, KubectlError, type KubectlResult } from '../commands/kubectl-result.ts'
-import { findStandInStatus } from './placeholders.ts'
+import { findStandInStatus, listAbsentObjects } from './placeholders.ts'
 import { type InstallTarget, runCommand, waitUntil } from './target.ts'
 
 /** Thrown when objects could not be applied. Other objects of the input may have been. */
@@ -35,8 +37,29 @@ export class ManifestRejectedError extends KubectlError {
       .some(({ resourceVersion, uid }) => Boolean(resourceVersion || uid))
     // The list of the objects that were applied would bury the problems.
     const summary = { ...result, stdout: '', details: [...(result.details ?? []), ...this.problems] }
-    this.message = redactor.redactText(formatCommandFailure('kubectl apply', summary))
+    const [heading, ...lines] = formatCommandFailure('kubectl apply', summary).split('\n')
+    const missing = describeAdmissionNeeds(cluster, rejections, manifests).map((line) => `  ${line}`)
+    this.message = redactor.redactText([heading, ...missing, ...lines].join('\n'))
   }
+}
+
+/** The kinds without which the API server refuses the object that names them. */
+const ADMISSION_KINDS = ['Namespace', 'ServiceAccount', 'PriorityClass', 'RuntimeClass']
+
+/** Describes the missing objects for which the API server has rejected others. */
+function describeAdmissionNeeds(
+  cluster: InstallTarget,
+  rejections: ReturnType<typeof listRejections>,
+  manifests: readonly LocatedManifest[],
+): string[] {
+  if (cluster.reader.mirror !== undefined) return []
+  const refused = rejections.filter(({ failure }) => failure.reason === 'NotFound' || failure.reason === 'Forbidden')
+  const missing = listAbsentObjects(
+    cluster,
+    refused.map(({ manifest }) => manifest),
+  )
+  const needed = missing.filter(({ placeholder }) => ADMISSION_KINDS.includes(placeholder.object.kind))
+  return listPlatformObjects(needed, manifests).flatMap(describeMissingObject)
 }
 
 const listRejections = ({ failures = [] }: KubectlResult, manifests: readonly LocatedManifest[]) =>
@@ -64,6 +87,7 @@ export function applyObjects(
   input: readonly ManifestObject[],
   within: Duration | undefined,
 ): void {
+  warnOfRepeatedObjects(cluster, input)
   let deadlineMs: number | undefined
   let pending = manifests
   while (pending.length > 0) {
@@ -92,6 +116,12 @@ export function applyObjects(
   }
 }
 
+function warnOfRepeatedObjects({ kubectl }: InstallTarget, input: readonly ManifestObject[]): void {
+  const repeated = listRepeatedObjects(input)
+  const warnings = repeated.map(({ warning }) => warning)
+  kubectl.runner.recordWarnings('kubectl', 'apply', warnings, repeated)
+}
+
 /** Writes the status with which an operator would say that it has made an object's Secret, such as a Certificate's. */
 function reportGeneratedSecrets(cluster: InstallTarget, manifests: readonly ManifestObject[]): void {
   for (const manifest of manifests) {
@@ -99,7 +129,8 @@ function reportGeneratedSecrets(cluster: InstallTarget, manifests: readonly Mani
     if (patch === undefined) continue
     const { name, namespace = 'default' } = manifest.object.metadata
     const flags = ['-n', namespace, '--subresource=status', '--type=merge', '-p', JSON.stringify(patch)]
-    const result = runCommand(cluster, createCommandLine(['patch', `${manifest.resource}/${name}`, ...flags]))
+    const command = createCommandLine(['patch', `${manifest.resource}/${name}`, ...flags])
+    const result = runCommand(cluster, { ...command, isStandIn: true })
     // A CRD of the input may lack the subresource.
     if (result.exitCode !== 0 && result.reason !== 'NotFound')
       throw new ManifestRejectedError(cluster, result, [manifest])

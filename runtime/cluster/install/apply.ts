@@ -8,6 +8,7 @@ import { getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
 import { pauseScriptReads } from '#runtime/actor-system/handles/reads'
 import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
+import type { ProvidedObjects } from '#runtime/cluster-state/options/provided'
 import type { Manifests, ManifestsOrPaths } from '#runtime/cluster-state/queries/resource-types'
 import type { WaitTarget } from '../waits/checked-waits.ts'
 import { rejectUnmodelled } from '../waits/checked-waits.ts'
@@ -34,7 +35,13 @@ const optionsSchema = closedObject(
   },
 )
 
-export function applyManifests(cluster: ApplyTarget, manifests: ManifestsOrPaths, options: ApplyOptions): void {
+/** @param provided The cluster option, which only the set-up passes. */
+export function applyManifests(
+  cluster: ApplyTarget,
+  manifests: ManifestsOrPaths,
+  options: ApplyOptions,
+  provided?: ProvidedObjects,
+): void {
   parseOptions(optionsSchema, options, 'apply')
   const limit = resolveLimit('apply', { within: options.within })
   const within = options.within === undefined ? undefined : limit.within
@@ -47,7 +54,7 @@ export function applyManifests(cluster: ApplyTarget, manifests: ManifestsOrPaths
     isFirstAttempt = false
     for (const use of upgrades) cluster.system.operate({ op: 'diagnose', note: recordSimulatorAssumption(use) })
     cluster.assumedWrites.expect(input)
-    installManifests(cluster, input, { ...options, within, upgradesByStage })
+    installManifests(cluster, input, { ...options, provided, within, upgradesByStage })
   }
   const resumeReads = pauseScriptReads()
   try {

@@ -9,10 +9,14 @@ import { isHook } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import { formatObjectProblem, getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
+import type { ProvidedObjects } from '#runtime/cluster-state/options/provided'
 import { RELEASE_NAME_ANNOTATION } from '#runtime/cluster-state/queries/release-view'
 import { applyObjects } from './apply-objects.ts'
 import { executeHooks } from './hooks.ts'
 import { addPlaceholders } from './placeholders.ts'
+import { supplyProvidedObjects, withProvidedKeys } from './provided.ts'
+import { noteReferenceSources } from './reference-sources.ts'
+import { requireReferences } from './require-references.ts'
 import { awaitUsable, findLive, type InstallTarget, isPlaceholder } from './target.ts'
 
 /** The options of `cluster.apply`. */
@@ -37,6 +41,16 @@ export interface ApplyOptions {
 export interface InstallOptions extends Omit<ApplyOptions, 'assumeMissing'> {
   /** A list gives the placeholders to create, in place of one for every missing object. */
   readonly assumeMissing?: boolean | readonly ManifestObject[] | undefined
+  /**
+   * The cluster option `provided`. Its placeholders are created first, and then the references of the input are checked.
+   * Later installations keep these objects without being given the option again.
+   */
+  readonly provided?: ProvidedObjects | undefined
+  /**
+   * Whether the check of `provided` skips the references that get no placeholder, such as those to image pull Secrets.
+   * Default: whether `assumeMissing` is true.
+   */
+  readonly assumesTolerated?: boolean | undefined
   /** Whether each stage is an upgrade. Attempts share it, so that a retried installation does not become an upgrade. */
   readonly upgradesByStage?: Map<string | undefined, boolean>
 }
@@ -78,16 +92,29 @@ function requireMirroredNamespace({ reader }: InstallTarget, manifests: readonly
  * A GitOps application with hooks does so on its own, after the objects that its hooks may need.
  *
  * @param selects Applies only a part of the input. Placeholders are still those of the whole.
+ * @throws {InvalidOptionsError} When an entry of `provided` is invalid.
+ * @throws {MissingReferenceError} When `provided` is given, and the input needs an object or a key that nothing has.
  */
 export function installManifests(
   cluster: InstallTarget,
-  input: readonly LocatedManifest[],
-  { assumeMissing, within, upgradesByStage = new Map() }: InstallOptions,
+  given: readonly LocatedManifest[],
+  {
+    assumeMissing,
+    assumesTolerated = assumeMissing === true,
+    provided,
+    within,
+    upgradesByStage = new Map(),
+  }: InstallOptions,
   selects: (manifest: LocatedManifest) => boolean = () => true,
 ): void {
+  requireMirroredNamespace(cluster, given.filter(selects))
+  const declared = provided && supplyProvidedObjects(cluster, provided, given, within)
+  const input = withProvidedKeys(cluster, given)
   const manifests = input.filter(selects)
-  requireMirroredNamespace(cluster, manifests)
   const objects = addPlaceholders(cluster, manifests, input, assumeMissing)
+  const placeholders = objects.filter(isPlaceholder)
+  if (declared !== undefined) requireReferences(cluster, input, declared, placeholders, assumesTolerated)
+  noteReferenceSources(cluster, input, placeholders)
   const prerequisites = listPrerequisites(objects)
   const rest = objects.filter((each) => !prerequisites.has(each))
   const needsOrder = manifests.some(isHook) || objects.some(({ resource }) => [CRD_RESOURCE, 'pods'].includes(resource))
@@ -96,6 +123,9 @@ export function installManifests(
   const stages = planStages(cluster, manifests, rest, upgradesByStage)
   applyObjects(cluster, [...prerequisites], manifests, within)
   awaitUsable(cluster, [...prerequisites])
+  // A hook may rely on an object of an earlier installation, which these manifests define only after the hook.
+  const early = manifests.filter((each) => declared?.some(({ id }) => id === getManifestId(each)))
+  applyObjects(cluster, early, input, within)
   for (const { own, isUpgrade, hooks } of stages) {
     executeHooks(cluster, hooks, isUpgrade ? 'pre-upgrade' : 'pre-install', within)
     applyObjects(cluster, own, input, within)

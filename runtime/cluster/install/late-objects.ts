@@ -55,6 +55,20 @@ const DENIAL =
 export function findGrant(denial: string, objects: readonly ApiObject[]): ApiObject[] {
   const [, account, verb = '', resource = '', subresource = '', group = '', namespace] = DENIAL.exec(denial) ?? []
   const request = { verb, resource, group, ...(subresource && { subresource }) }
+  return findGrantOf(account, request, namespace, objects)
+}
+
+/**
+ * Returns a binding and its role that would allow a request, or nothing.
+ *
+ * @param account A ServiceAccount, as `namespace:name`.
+ */
+export function findGrantOf(
+  account: string | undefined,
+  request: Parameters<typeof ruleAllows>[1],
+  namespace: string | undefined,
+  objects: readonly ApiObject[],
+): ApiObject[] {
   const inScope = objects.filter(({ kind, metadata }) => kind.startsWith('Cluster') || metadata.namespace === namespace)
   for (const binding of inScope.filter(({ kind }) => /^(Cluster)?RoleBinding$/.test(kind))) {
     const { subjects, roleRef } = binding as Partial<rbac.RoleBinding>

@@ -10,11 +10,12 @@ import { isHook } from '#manifests/hooks'
 import {
   findMissingObjects,
   getPlaceholderReason,
+  hasUnknownKeys,
   listGeneratedSecrets,
+  type MissingObject,
   withPlaceholderClass,
 } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
-import { formatObjectProblem, getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ConfigMap, PersistentVolume } from '#protocol/objects'
 import { hasControllerForCrd } from '#runtime/cluster-state/queries/assumptions'
@@ -44,7 +45,7 @@ export function listPlaceholderCrds(cluster: InstallTarget, manifests: readonly 
   )
 }
 
-/** A placeholder never replaces a real object. It extends an earlier placeholder, whose keys pods may still need. */
+/** A placeholder never replaces a real or a provided object. It extends an assumed one, whose keys pods may still need. */
 export function reconcilePlaceholder(cluster: InstallTarget, manifest: LocatedManifest): LocatedManifest[] {
   const live = isPlaceholder(manifest) ? findLive(cluster, manifest) : undefined
   if (live === undefined) return [manifest]
@@ -56,13 +57,11 @@ export function reconcilePlaceholder(cluster: InstallTarget, manifest: LocatedMa
   return [{ ...manifest, object: { ...manifest.object, data: { ...data, ...liveData } } as ConfigMap }]
 }
 
-/** Names each object that the manifests need and that neither they nor the cluster have. */
-export const describeMissingObjects = (cluster: InstallTarget, manifests: readonly LocatedManifest[]): string[] =>
-  findMissingObjects(manifests)
-    .filter(({ placeholder }) => findLive(cluster, placeholder) === undefined && !isClassOfVolume(cluster, placeholder))
-    .map(({ placeholder, neededBy, path }) =>
-      formatObjectProblem(neededBy, `${getManifestId(placeholder)} is not in your manifests`, path),
-    )
+/** Lists the objects that the manifests need and that neither they nor the cluster have. */
+export const listAbsentObjects = (cluster: InstallTarget, manifests: readonly LocatedManifest[]): MissingObject[] =>
+  findMissingObjects(manifests).filter(
+    ({ placeholder }) => findLive(cluster, placeholder) === undefined && !isClassOfVolume(cluster, placeholder),
+  )
 
 /** Returns the objects of `manifests` that are no hooks, after the placeholders that the whole `input` needs. */
 export function addPlaceholders(
@@ -100,6 +99,6 @@ export function findStandInStatus(cluster: InstallTarget, manifest: ManifestObje
   if (hasController || cluster.system.internals.externalHandlers.has(OPERATOR_ADDRESS)) return undefined
   const live = reader.find('secrets', secret.name, manifest.object.metadata.namespace)
   const isReported = getObjectCondition(findLive(cluster, manifest), secret.condition.type) !== undefined
-  if (getPlaceholderReason(live) !== 'assumed' || isReported) return undefined
+  if (!hasUnknownKeys(live) || isReported) return undefined
   return { status: { conditions: [{ ...secret.condition, status: 'True' }] } }
 }

@@ -1,6 +1,6 @@
 /**
- * Carries out the cluster options `namespace` and `manifests`. They are recorded as operations after the boot, so that
- * clusters with different values share one boot, and a replay reads no files.
+ * Carries out the cluster options `namespace`, `provided` and `manifests`. They are recorded as operations after the
+ * boot, so that clusters with different values share one boot, and a replay reads no files.
  */
 
 import { listNamespacePlaceholders } from '#manifests/placeholders'
@@ -8,18 +8,23 @@ import { setDefaultNamespace } from '#runtime/cluster-state/names/default-namesp
 import type { SetupOptions } from '#runtime/cluster-state/options/options'
 import { type ApplyTarget, applyManifests } from './apply.ts'
 import { applyObjects } from './apply-objects.ts'
+import { supplyProvidedObjects } from './provided.ts'
 import { awaitUsable, findLive } from './target.ts'
 
 /** Forks inherit this note. A scenario may be given a cluster that was created with the scenario's own options. */
 const TOPIC = 'initial-manifests'
 
-/** Creates the namespace and makes it the default, and then applies the manifests. A second call does nothing. */
-export function setUpCluster(cluster: ApplyTarget, { namespace, manifests }: SetupOptions): void {
+/** Creates the default namespace and the provided objects, and then applies the manifests. A second call does nothing. */
+export function setUpCluster(cluster: ApplyTarget, { namespace, manifests, provided }: SetupOptions): void {
   if (namespace !== undefined) enterNamespace(cluster, namespace)
   const { system } = cluster
-  if (manifests === undefined || system.notes.get(TOPIC) !== undefined) return
+  if (system.notes.get(TOPIC) !== undefined) return
+  if (manifests === undefined) {
+    if (provided !== undefined) supplyProvidedObjects(cluster, provided, [], undefined)
+    return
+  }
   system.operate({ op: 'diagnose', note: { do: 'note', topic: TOPIC, key: 'applied', value: {} } })
-  applyManifests(cluster, manifests, {})
+  applyManifests(cluster, manifests, {}, provided)
 }
 
 function enterNamespace(cluster: ApplyTarget, namespace: string): void {

@@ -34,9 +34,9 @@ export const findLive = (cluster: InstallTarget, { resource, object: { metadata 
   findResourceByName(cluster.reader.profile, resource) &&
   cluster.reader.find(resource, metadata.name, metadata.namespace)
 
-/** Whether the simulator has made up the object: a namespace that was asked for, or something that is assumed to exist. */
+/** Whether the simulator has made up the object: a namespace that was asked for, or something declared or assumed. */
 export const isPlaceholder = ({ object }: ManifestObject) =>
-  ['requested', 'assumed'].includes(getPlaceholderReason(object) ?? '')
+  ['requested', 'provided', 'assumed'].includes(getPlaceholderReason(object) ?? '')
 
 const servesEveryVersion = ({ reader }: InstallTarget, { spec }: CustomResourceDefinition): boolean =>
   spec.versions.every(({ name }) => findResourceByKind(reader.profile, `${spec.group}/${name}`, spec.names.kind))

@@ -34,6 +34,7 @@ const OPTION_SUPPORT: Readonly<Record<keyof ResolvedClusterOptions, 'ignored' | 
   metricsServer: 'ignored',
   externalHosts: 'ignored',
   ingress: 'ignored',
+  inferredAddOns: 'ignored',
   localVolumes: 'ignored',
   csi: 'ignored',
   disabledAdmissionPlugins: 'ignored',
@@ -83,5 +84,7 @@ export function listIgnoredOptions(options: ClusterOptions): string[] {
   if (options.namespace?.startsWith('kube-')) throw createRefusal(`the namespace "${options.namespace}"`)
   for (const { image, program } of options.images ?? [])
     if (program !== undefined) throw createRefusal(`the program for the image ${image}`)
-  return given.filter((name) => OPTION_SUPPORT[name] === 'ignored')
+  // The user has not asked for an inferred add-on.
+  const inferred = ['inferredAddOns', ...Object.keys(options.inferredAddOns ?? {})]
+  return given.filter((name) => OPTION_SUPPORT[name] === 'ignored' && !inferred.includes(name))
 }

@@ -9,11 +9,14 @@ import type { ParsedUrl } from '#base/net/url'
 import {
   GATEWAYS,
   type Gateway,
+  getListenerHostname,
   HTTP_ROUTES,
   type HttpRoute,
   type Listener,
   listItems,
+  listRouteHostnames,
   matchesHostname,
+  resolveParents,
 } from '#machines/addons/ingress/gateway-api'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#machines/addons/ingress/manifests'
 import { INGRESSES, type Ingress } from '#machines/addons/ingress/routing'
@@ -56,8 +59,13 @@ interface TrafficSource extends Pick<TrafficInput, 'sources' | 'nodeRole' | 'sen
   readonly destination?: Destination
   /** See `NetworkRequest.service`. */
   readonly service?: string
+  /** See `NetworkRequest.wrongHostHint`. */
+  readonly wrongHostHint?: string | undefined
 }
 
+const CLUSTER_DOMAIN = /\.(?:svc|cluster\.local)\.?$/
+
+const isWebPort = (port: number): boolean => port === 80 || port === 443
 const getNodeIp = (node: Node | undefined): string | undefined =>
   node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address
 const findByName = <T extends ApiObject>(objects: readonly T[], name: string): T | undefined =>
@@ -87,7 +95,8 @@ export function resolveTrafficSource(
   if (from === undefined) {
     if (listHostsWithNetwork(cluster.system).length === 0)
       throw new PreconditionError('no node can send the request, because each one is powered off, booting or fake')
-    return { ...inside, nodeRole: 'client', sources: listTrafficSources(cluster, 'client') }
+    const wrongHostHint = adviseOnRuleWithoutHost(cluster.reader, url)
+    return { ...inside, nodeRole: 'client', sources: listTrafficSources(cluster, 'client'), wrongHostHint }
   }
   const parsed = parseObjectOrNodeName(from, cluster, { call: 'the request option from', namespace: options.namespace })
   const { resource, name, namespace: senderNamespace = namespace } = parsed
@@ -129,13 +138,12 @@ export function resolveTrafficSource(
  */
 function isIngressHost({ reader, options }: TrafficCluster, { scheme, host, port }: ParsedUrl): boolean {
   // A private name, such as `shop.local`, counts only if a route declares it.
-  const isClusterName = !host.includes('.') || /\.(?:svc|cluster\.local)\.?$/.test(host)
+  const isClusterName = !host.includes('.') || CLUSTER_DOMAIN.test(host)
   if (isClusterName || !(isPublicName(host) || isDeclaredHost(reader, host))) return false
   if ((reader.list('services') as Service[]).some((service) => isNameOfService(service, host))) return false
   // An Ingress routes only HTTP, so a plain connection to another port, or to a host that it does not name, is meant
   // for another server.
-  const isWebPort = port === 80 || port === 443
-  if (scheme === 'tcp' && !(isWebPort && isDeclaredHost(reader, host))) return false
+  if (scheme === 'tcp' && !(isWebPort(port) && isDeclaredHost(reader, host))) return false
   const hasIngress = Boolean(options.ingress) || reader.list(INGRESSES).length > 0 || listHttpRoutes(reader).length > 0
   return hasIngress && !isListedHost(options.externalHosts, host)
 }
@@ -149,6 +157,34 @@ function isDeclaredHost(reader: ObjectReader, host: string): boolean {
     ...listHttpListeners(reader).map(({ hostname }) => hostname),
   ]
   return patterns.some((pattern) => typeof pattern === 'string' && pattern !== '' && matchesHostname(pattern, host))
+}
+
+/**
+ * A rule without a host takes a request for any name, such as `shop.local`, but only a public name is sent to the ingress
+ * controller by default. Returns advice for the case that the name leads to no server inside the cluster either.
+ */
+function adviseOnRuleWithoutHost(reader: ObjectReader, url: ParsedUrl): string | undefined {
+  const { scheme, host } = url
+  if (scheme === 'tcp' || CLUSTER_DOMAIN.test(host) || !isWebPort(getProxyPort(reader, url))) return undefined
+  const route =
+    (reader.list(INGRESSES) as Ingress[]).find(takesEveryHost) ??
+    listHttpRoutes(reader).find((each) => listRouteHostnames(each).includes('') && hasParentFor(reader, each, host))
+  if (route === undefined) return undefined
+  const isService = (service: Service) => service.metadata.name === host || isNameOfService(service, host)
+  if ((reader.list('services') as Service[]).some(isService)) return undefined
+  return `${route.kind} ${objectKey(route)} has a rule without a host; to send the request there, pass from: 'outside'`
+}
+
+const takesEveryHost = ({ spec }: Ingress): boolean =>
+  spec?.defaultBackend !== undefined || (spec?.rules ?? []).some(({ host, http }) => !host && http !== undefined)
+
+/** An HTTPRoute without hostnames takes only the hosts of its listeners. A missing Gateway may have any listener. */
+function hasParentFor(reader: ObjectReader, route: HttpRoute, host: string): boolean {
+  const list = (resource: string) => (findResourceByName(reader.profile, resource) ? reader.list(resource) : [])
+  return resolveParents(list, route).some((parent) => {
+    if (parent.status !== 'accepted') return parent.status === 'missing'
+    return parent.listeners.some((listener) => matchesHostname(getListenerHostname(listener), host))
+  })
 }
 
 const listHttpRoutes = (reader: ObjectReader): readonly HttpRoute[] =>

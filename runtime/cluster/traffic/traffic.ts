@@ -129,6 +129,7 @@ export function startTraffic<Operation extends TrafficOperation>(
     workload,
     destination = target,
     service,
+    wrongHostHint,
     ...source
   } = resolveTrafficSource(cluster, target, options, namespace)
   const input: TrafficInput = {
@@ -138,6 +139,7 @@ export function startTraffic<Operation extends TrafficOperation>(
       host: destination.host,
       port: destination.port,
       ...(service && { service }),
+      ...(wrongHostHint && { wrongHostHint }),
       ...(source.nodeRole === 'client' && { clientNamespace: namespace }),
       payload,
       resolver,

@@ -9,6 +9,7 @@
  * `queries/workloads.ts` in `cluster-state` says what counts as a problem. This file also describes why a wait has failed.
  */
 
+import { groupBy } from '#actor-model/base/collections'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { parseTime } from '#base/time/time'
 import { isSystemWorkload } from '#machines/addons/kubeadm/manifests'
@@ -167,7 +168,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   const reasons = new Map(
     unstable.map((each) => [each.workload, explainUnstable(cluster, each.workload, each.lastUnready)]),
   )
-  const problems = [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers]
+  const problems = [...describeWorkloads(reasons), ...blockers]
   if (problems.length > 0) problems.push(...describeEtcdProblems(cluster.system, cluster.options, cluster.reader))
   return {
     workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
@@ -358,6 +359,23 @@ function explainUnstable(cluster: ObservedCluster, workload: Workload, lastUnrea
     ({ reason, object }) => object !== unready.object || (reason !== 'WorkloadNotReady' && reason !== 'PodFailed'),
   )
   return [unready.problem, ...blockers.map(({ message }) => message), ...describeApiDenials(cluster.system, diagnosis)]
+}
+
+/** Two explanations cost few lines, and are easier to read in full. */
+const MIN_FOLDED_WORKLOADS = 3
+
+/** Lists each workload's problem and blockers. Blockers that differ only in the names of pods are given once. */
+function describeWorkloads(reasons: ReadonlyMap<Workload, readonly string[]>): string[] {
+  const groups = groupBy([...reasons], ([workload, [, ...blockers]]) => {
+    if (blockers.length === 0) return workload.id
+    return workload.pods.reduce((text, pod) => text.replaceAll(formatName(pod), 'Pod'), blockers.join('\n'))
+  })
+  const lines = new Map(reasons)
+  for (const [[first], ...others] of groups.filter(({ length }) => length >= MIN_FOLDED_WORKLOADS)) {
+    const suffix = `, for the same reason as ${formatName(first.object)}`
+    for (const [workload, [problem]] of others) lines.set(workload, [`${problem}${suffix}`])
+  }
+  return [...lines].flatMap(([workload, own]) => addName(workload, own))
 }
 
 const addName = ({ object }: Workload, [problem, ...details]: readonly string[]): readonly string[] => [

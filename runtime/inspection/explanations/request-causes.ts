@@ -29,6 +29,8 @@ import { type History, isIntent, mergeHistories, TraceSnapshot } from './trace-s
 
 /** A request may be open for minutes in a busy cluster, and each instant costs a diagnosis. */
 const MAX_EXAMINED_STEPS = 50
+/** How long the suggested `preStop` hook sleeps. */
+const PRE_STOP_SECONDS = 5
 
 export interface RequestCause {
   /** The instant that `history` describes. */
@@ -71,11 +73,23 @@ function traceFailure(snapshot: TraceSnapshot, failure: RequestFailure): History
   const key = findKeyOfObjectId(snapshot.trace, failure.object ?? '')
   if (key === undefined) return undefined
   const object = snapshot.read(key)
-  if (object === undefined) return toHistory([snapshot.findEnd(key)])
+  if (object === undefined) return traceRemovedObject(snapshot, key)
   if (object.kind === 'Service') return traceEndpointLoss(snapshot, object as Service)
   if (object.kind === 'Node') return traceUnreachableNode(snapshot, object)
   const pod = object as Pod
   return traceDenial(snapshot, failure) ?? traceServer(snapshot, pod) ?? traceTargetPort(snapshot, pod, failure)
+}
+
+/** A pod that exits at once can be gone before the last request is sent to it, so its last version is examined. */
+function traceRemovedObject(snapshot: TraceSnapshot, key: string): History | undefined {
+  const end = snapshot.findEnd(key)
+  if (end === undefined) return undefined
+  const getTimeMs = (step: number): number => snapshot.trace.steps[step]?.atMs ?? 0
+  const wouldHookHelp = getTimeMs(snapshot.step) - getTimeMs(end.step) < PRE_STOP_SECONDS * 1_000
+  const deleted = new TraceSnapshot(snapshot.trace, end.step)
+  const object = deleted.read(key)
+  const notes = object?.kind === 'Pod' && wouldHookHelp ? [describeMissingPreStop(deleted, object as Pod)] : []
+  return { changes: [end], notes }
 }
 
 const listEndpointChanges = (snapshot: TraceSnapshot, service: Service): (Change | undefined)[] =>
@@ -129,7 +143,7 @@ function describeMissingPreStop(snapshot: TraceSnapshot, pod: Pod): string | und
   if (!isTerminating(pod) || pod.spec.containers.some(({ lifecycle }) => lifecycle?.preStop)) return undefined
   const peers = listServicesOf(snapshot, pod).flatMap((service) => listSelectedPods(snapshot, service))
   if (!peers.some((peer) => isReady(peer) && !isTerminating(peer))) return undefined
-  return `${snapshot.getName(pod)} has no preStop hook, so it was stopped while requests were still sent to it`
+  return `${snapshot.getName(pod)} has no preStop hook, so it was stopped while requests were still sent to it. Add lifecycle: { preStop: { sleep: { seconds: ${PRE_STOP_SECONDS} } } } to its container`
 }
 
 /** Finds the Service that forwards to the refused port, if the pod declares only other ports. */

@@ -1,8 +1,8 @@
 /** Reads the versions of objects from a recorded run. */
 
+import { isAddon } from '#runtime/cluster-state/queries/addons'
 import { listChanges } from '../changes/changes.ts'
 import { applyRunFilter, isInRange, type RunFilter } from '../changes/run-filter.ts'
-import { isAddon } from '../trace/addons.ts'
 import { parseRevision } from '../trace/objects.ts'
 import type { ClusterTrace } from '../trace/trace.ts'
 import type { ObjectVersion } from './history.ts'

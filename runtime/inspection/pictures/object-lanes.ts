@@ -2,12 +2,12 @@
 
 import { groupBy } from '#actor-model/base/collections'
 import type { Node, Pod } from '#protocol/objects'
+import { isAddon } from '#runtime/cluster-state/queries/addons'
 import { describePodState } from '#runtime/cluster-state/queries/pod-state'
 import { isReady } from '#runtime/cluster-state/queries/views'
 import type { TimelineLane, TimelineSegment } from '#runtime/diagrams/timeline/types'
 import { findPodVersion } from '../application/pod-versions.ts'
 import { findWorkloadKey, listControllers } from '../application/workloads.ts'
-import { isAddon } from '../trace/addons.ts'
 import { listLives, type ObjectLife, parseRevision } from '../trace/objects.ts'
 import { type ClusterTrace, findAtStep } from '../trace/trace.ts'
 

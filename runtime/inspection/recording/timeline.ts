@@ -5,7 +5,7 @@ import { isLongDuration } from '#actor-model/options/duration'
 import { convertEventToCore } from '#api/conversion/events'
 import { findCommandPurpose } from '#machines/kubectl/command-purpose'
 import type { ApiRequest } from '#protocol/api'
-import { type KubectlFinished, type KubectlInput, kubectlActor } from '#protocol/kubectl'
+import { type KubectlCommand, type KubectlFinished, type KubectlInput, kubectlActor } from '#protocol/kubectl'
 import type { ApiObject, Event } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/observation/trace'
@@ -20,10 +20,13 @@ export interface TimelineEntry {
   readonly source: string
   readonly text: string
   readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'node' | 'skip'
+  /** Set if the entry shows a Kubernetes Event: the kind and name of its object, and its reason. */
+  readonly event?: { readonly kind: string; readonly name: string; readonly reason: string }
 }
 
-/** Returns `user` for a command of the script, and otherwise the name of the spawned actor that runs the command. */
-function getCallerName(commandAddress: string): string {
+/** Returns who runs a command: `simulator`, `user` for the script, or the name of a spawned actor. */
+function getCallerName(commandAddress: string, command: KubectlCommand): string {
+  if (command.command === 'line' && command.isStandIn) return 'simulator'
   if (kubectlActor.matches(commandAddress)) return 'user'
   const [actorName = ''] = commandAddress.split('/')
   return actorName
@@ -71,7 +74,7 @@ export class ClusterTimeline {
     if (isKubectlCommand(machine, record.to)) {
       const { command, container } = input as KubectlInput
       if (findCommandPurpose(command) === 'read') return
-      const source = container === undefined ? getCallerName(record.to) : `Pod ${container.pod}`
+      const source = container === undefined ? getCallerName(record.to, command) : `Pod ${container.pod}`
       const entry = { source, text: formatKubectlCommand(command), kind: 'command' } as const
       this.commands.set(record.to, entry)
       this.addEntry(record.at, entry)
@@ -95,6 +98,7 @@ export class ClusterTimeline {
       source: formatEventSource(event),
       text,
       kind: type === 'Warning' ? 'warning' : involved.kind === 'Node' ? 'node' : 'event',
+      event: { kind: involved.kind ?? '', name: involved.name ?? '', reason },
     })
   }
 

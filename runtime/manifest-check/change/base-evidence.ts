@@ -10,13 +10,13 @@
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { findNearestName } from '#base/collections/nearest'
-import { listHookEvents } from '#manifests/hooks'
+import { isUpgradeOnlyHook, toOrdinaryManifest } from '#manifests/hooks'
 import {
   addKeys,
   findMissingObjects,
   listDefinitions,
   listGeneratedSecrets,
-  listReferences,
+  listRequiredReferences,
   PLACEHOLDER_ANNOTATION,
 } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
@@ -49,7 +49,7 @@ interface MissingReference {
 }
 
 /** The placeholders with which one version of the manifests is installed. */
-export interface SuppliedPlaceholders extends Pick<InstallOptions, 'assumeMissing'> {
+export interface SuppliedPlaceholders extends Pick<InstallOptions, 'assumeMissing' | 'assumesTolerated' | 'provided'> {
   /** The placeholders that only the new version needs, each with the most similar known name. */
   readonly newReferences?: readonly (MissingReference & { readonly nearest: string | undefined })[] | undefined
 }
@@ -67,7 +67,7 @@ const withMissingKeys = (manifest: LocatedManifest, needs: readonly MissingRefer
 
 export function listMissingReferences(manifests: Manifests, nodes: readonly ApiObject[]): MissingReference[] {
   const defined = listDefinitions(manifests)
-  const objects = listReferences(manifests).flatMap((need) => {
+  const objects = listRequiredReferences(manifests).flatMap((need) => {
     const lacking = need.keys.filter((key) => !defined.get(need.id)?.includes(key))
     return [...(defined.has(need.id) ? [] : [need]), ...lacking.map((key) => ({ ...need, key }))]
   })
@@ -119,22 +119,21 @@ const toAssumption = (need: MissingReference): SimulatorAssumption =>
 
 /** Turns the hooks that only an upgrade runs into ordinary objects, so that their references are found too. */
 const includeUpgradeHooks = (manifests: Manifests): Manifests =>
-  manifests.map(({ object, ...manifest }) => {
-    const events = listHookEvents({ ...manifest, object }).join()
-    const isForUpgrades = events.includes('upgrade') && !events.includes('install')
-    return {
-      ...manifest,
-      object: isForUpgrades ? { ...object, metadata: { ...object.metadata, annotations: {} } } : object,
-    }
-  })
+  manifests.map((each) => (isUpgradeOnlyHook(each) ? { ...each, ...toOrdinaryManifest(each) } : each))
 
 /**
  * Decides which placeholders, keys and labelled nodes each version gets. The input gets what the base needs too, and
- * beyond that only what `assumeMissing` asks for, or what replaces another unknown name.
+ * beyond that only what `assumeMissing` asks for, or what replaces another unknown name. With `provided`, the user
+ * has said which objects exist, so a new name of an object is never assumed to be right.
  *
- * @param empty The cluster before anything is installed.
+ * @param empty The cluster before any manifest is installed, with the provided objects.
  */
-export function planPlaceholders(previous: BaseInput, input: Manifests, empty: Cluster, assumeMissing = false) {
+export function planPlaceholders(
+  previous: BaseInput,
+  input: Manifests,
+  empty: Cluster,
+  { assumeMissing, provided }: Pick<InstallOptions, 'provided'> & { readonly assumeMissing?: boolean | undefined } = {},
+) {
   const base = includeUpgradeHooks(previous.manifests)
   const target = includeUpgradeHooks(input)
   const nodes = listDefaultNodes(empty)
@@ -146,7 +145,9 @@ export function planPlaceholders(previous: BaseInput, input: Manifests, empty: C
   // If the change replaces one unknown name with another, nothing shows which of them is misspelt.
   const replacesUnknown = ({ neededBy, kind }: MissingReference) =>
     dropped.some((each) => each.kind === kind && getManifestId(each.neededBy) === getManifestId(neededBy))
-  const granted = added.filter((need) => !need.key && (assumeMissing || replacesUnknown(need)))
+  const mayBeRenamed = (need: MissingReference) =>
+    (provided === undefined || need.kind === 'Node') && replacesUnknown(need)
+  const granted = added.filter((need) => !need.key && (assumeMissing || mayBeRenamed(need)))
   const supplied = [...before, ...granted]
   const isAbsent = ({ resource, object: { metadata } }: LocatedManifest) =>
     !empty.reader.find(resource, metadata.name, metadata.namespace)
@@ -172,11 +173,13 @@ export function planPlaceholders(previous: BaseInput, input: Manifests, empty: C
   const labelSets = labels.map(({ neededBy }) => findMissingLabels(neededBy.object, nodes))
   return {
     base: {
+      // `provided` describes what the new version needs, so it may lack the pull Secret that a change replaces.
+      assumesTolerated: true,
       assumeMissing: listPlaceholders(base).map((each) =>
         withMissingKeys(useDefinitionAsPlaceholder(each, target), before),
       ),
     },
-    target: { assumeMissing: ofTarget, newReferences },
+    target: { assumeMissing: ofTarget, assumesTolerated: assumeMissing, newReferences },
     /** Adds the keys that pods of the base read, but that its ConfigMaps and Secrets do not define. */
     addKeys: (manifests: Manifests): Manifests => manifests.map((each) => withMissingKeys(each, keys)),
     nodeOptions: labels.length > 0 ? addLabelledNodes(empty.options, nodes, labelSets) : undefined,

@@ -28,6 +28,7 @@ import {
   selectsPod,
 } from '#runtime/cluster-state/queries/pod-templates'
 import { declaresPort, declaresTargetPort, getTargetPort, listProbedPorts } from '#runtime/cluster-state/queries/ports'
+import { hasPodTemplate } from '#runtime/cluster-state/queries/settings'
 import { getUserProfile } from '#runtime/cluster-state/queries/user-profile'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { findRefusingBackends } from '../observation/connectivity.ts'
@@ -259,7 +260,7 @@ const listBatchWorkloads = ({ manifests }: DeployedApplication): ApiObject[] =>
   manifests
     .filter((each) => !isHook(each) || listHookEvents(each).some((event) => HOOKS_WHILE_SERVING.includes(event)))
     .map(({ object }) => object)
-    .filter(({ kind }) => ['Job', 'CronJob'].includes(kind))
+    .filter((object) => hasPodTemplate(object) && ['Job', 'CronJob'].includes(object.kind))
 
 /** Builds a profile entry that opens only the declared ports. Port 9 (discard) keeps the list from being empty. */
 function describeDeclaredPorts(container: core.Container): string {

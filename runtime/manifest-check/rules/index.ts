@@ -5,12 +5,14 @@ import { apiWarning } from './api-warning.ts'
 import * as availability from './availability.ts'
 import * as changes from './changes.ts'
 import * as configuration from './configuration.ts'
+import { missingTopology } from './missing-topology.ts'
 import * as network from './network.ts'
 import { nodePortRange } from './node-port-range.ts'
 import * as operations from './operations.ts'
 import * as outages from './outages.ts'
 import * as permissions from './permissions.ts'
 import { updateRejected } from './rejected.ts'
+import { repeatedObject } from './repeated-object.ts'
 import * as replicaPolicies from './replica-policies.ts'
 import * as routes from './routes.ts'
 import * as scheduling from './scheduling.ts'
@@ -30,11 +32,11 @@ export const RULE_GROUPS = {
   'Pods that do not start or stay up': listRules({ ...scheduling, ...startup }),
   'Requests that fail without any disruption': listRules({ ...network, ...routes }),
   Permissions: listRules(permissions),
-  'Budgets, autoscalers and spread constraints': listRules(replicaPolicies),
+  'Budgets, autoscalers and spread constraints': listRules({ ...replicaPolicies, missingTopology }),
   'Downtime and failed requests': listRules({ ...availability, ...shutdown }),
   'Lost nodes and long outages': listRules(outages),
   'Operations that do not complete': listRules({ ...operations, updateRejected }),
-  Configuration: listRules({ ...configuration, brokenTemplateOutput, nodePortRange, apiWarning }),
+  Configuration: listRules({ ...configuration, brokenTemplateOutput, repeatedObject, nodePortRange, apiWarning }),
   'Changes and upgrades': listRules({ ...changes, ...upgrade }),
 }
 

@@ -5,7 +5,7 @@
 
 import type { Cluster } from '#runtime/cluster/cluster'
 import { describeHiddenVolumes } from './diagnostics/hidden-volumes.ts'
-import { describeMissingOperators } from './diagnostics/missing-operators.ts'
+import { describeMissingOperators, type FailureSubject } from './diagnostics/missing-operators.ts'
 import { isAuthoringError } from './errors.ts'
 import type { LookAheadPlan } from './look-ahead/plan.ts'
 import {
@@ -25,6 +25,7 @@ import { monitorReferences } from './warnings/broken-references.ts'
 import { monitorDroppedCalls } from './warnings/dropped-calls.ts'
 import { monitorGuessedPeers } from './warnings/guessed-peers.ts'
 import { watchForLateCrash } from './warnings/late-crashes.ts'
+import { monitorTopologyKeys } from './warnings/missing-topology.ts'
 import { monitorRealTimers } from './warnings/real-timers.ts'
 import { monitorRedirectedTraffic } from './warnings/redirected-traffic.ts'
 import { monitorStoredData } from './warnings/stored-data.ts'
@@ -43,7 +44,7 @@ export interface FrontEnd {
   /** Whether an exception gives the run a verdict. Any other exception is a mistake in the test, and is rethrown. */
   readonly isTestOutcome: (error: unknown) => boolean
   /** Returns guesses at the cause of a failure, as lines for its report. */
-  readonly suggestCauses: (cluster: Cluster) => string[]
+  readonly suggestCauses: (cluster: Cluster, failure: FailureSubject) => string[]
   /** Completes "If the condition need not hold that long, …" for an `always` that fails in the look-ahead. */
   readonly lateFailureRemedy: string
   /** Is called at the end of the settle period, unless an exception has interrupted it. */
@@ -70,6 +71,7 @@ export const USER_TEST: FrontEnd = {
     monitorCommandSelections,
     monitorReferences,
     monitorUndeclaredPorts,
+    monitorTopologyKeys,
     monitorUndeclaredDependencies,
     monitorDroppedCalls,
     monitorGuessedPeers,
@@ -81,7 +83,10 @@ export const USER_TEST: FrontEnd = {
   createScope: createScriptScope,
   anchorsFaultsToScript: true,
   isTestOutcome: (error) => !isAuthoringError(error),
-  suggestCauses: (cluster) => [...describeMissingOperators(cluster), ...describeHiddenVolumes(cluster)],
+  suggestCauses: (cluster, failure) => [
+    ...describeMissingOperators(cluster, failure),
+    ...describeHiddenVolumes(cluster),
+  ],
   lateFailureRemedy: 'set "lookAhead"',
   afterSettling: finishRealTraffic,
   beforeLookAhead: (run, { extent }) => watchForLateCrash(run, { continuesInFork: extent === 'minimum' }),

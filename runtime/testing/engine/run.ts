@@ -14,8 +14,12 @@
 
 import type { Cluster } from '#runtime/cluster/cluster'
 import { isWarningOn, type WarningId } from '#runtime/cluster/config/warnings'
+import { ManifestRejectedError } from '#runtime/cluster/install/apply-objects'
+import { isManifestRefusal, listRejectedObjects } from '#runtime/cluster/install/refused-manifests'
 import { markAwaitedAddresses } from '#runtime/cluster/waits/awaited-addresses'
+import { listWorkloads } from '#runtime/cluster/waits/readiness'
 import { mergeSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
+import { describeNeverMet } from '#runtime/cluster-state/references/objects'
 import { learnCluster } from '#runtime/inspection/redaction/cluster-redactor'
 import { findTestRedactor } from '#runtime/inspection/redaction/redact'
 import { NameTracker } from './coverage/names.ts'
@@ -290,7 +294,7 @@ export class TestRun {
   private collectResult(): RunResult {
     const { cluster, options, conditions, diagnostics, names, generatedFaults } = this
     const hits = countFaultsOnUserCode(cluster)
-    return createRunResult({
+    const result = createRunResult({
       ...diagnostics.toResult(),
       seed: cluster.system.seed,
       ...(options.warnings && { warningLevels: options.warnings }),
@@ -303,6 +307,27 @@ export class TestRun {
         diagnostics.lookAhead?.assumptions ?? [],
       ),
     })
+    const error = this.ending?.error
+    if (result.failures.length !== 1 || !isManifestRefusal(error)) return result
+    // How the other objects would have behaved cannot explain the failure, and would bury its cause.
+    const rejected = listRejectedObjects(error)
+    return { ...result, assumptions: result.assumptions.filter(({ object }) => rejected.includes(object)) }
+  }
+
+  /**
+   * Describes what unready workloads need and has never existed, for the first lines of a failure.
+   *
+   * @internal
+   */
+  describeMissingObjects(): string[] {
+    const { cluster, names } = this
+    // The mirror of a real cluster has only the resources that the test has read.
+    if (cluster.real !== undefined) return []
+    const unready = listWorkloads(cluster).flatMap(({ object, problem }) => (problem === undefined ? [] : object))
+    if (unready.length === 0) return []
+    const { lines, targets } = describeNeverMet(cluster.system, names.readHistory(), unready)
+    for (const target of targets) this.diagnostics.reportedAsMissing.add(target)
+    return lines
   }
 
   /** Records an exception as a failure or an inconclusive result, with hints such as what the script has last read. */
@@ -319,7 +344,10 @@ export class TestRun {
     details.push(...(lastReads?.details ?? []), ...(diagnostic.details ?? []))
     if (isFromScript || kind === 'command') details.push(...this.generatedFaults.suggestWaitingForRecovery())
     const isTestFailure = outcome === 'failed' && kind !== 'internal'
-    if (isTestFailure) details.push(...frontEnd.suggestCauses(cluster))
+    if (isTestFailure) details.unshift(...this.describeMissingObjects())
+    const hasKnownCause = error instanceof ManifestRejectedError
+    if (isTestFailure && !hasKnownCause)
+      details.push(...frontEnd.suggestCauses(cluster, { ...diagnostic, ...lastReads }))
     this.diagnostics.report(outcome, { ...diagnostic, ...lastReads, details })
   }
 }

@@ -18,7 +18,7 @@ import {
 import { UsageError } from '#actor-model/options/usage-error'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { KubectlResult } from '#runtime/cluster/commands/kubectl-result'
-import { mergeWarningLevels } from '#runtime/cluster/config/warnings'
+import { mergeWarningLevels, withConfiguredWarnings } from '#runtime/cluster/config/warnings'
 import { bootCluster, clusterSchema } from '#runtime/cluster/create'
 import { setUpCluster } from '#runtime/cluster/install/set-up'
 import { listTrafficWithOperations } from '#runtime/cluster/traffic/traffic'
@@ -100,7 +100,7 @@ export function scenario(
     callbackSchema,
     defaultsSchema,
   ])
-  return { ...defaults, name, options, body }
+  return withConfiguredWarnings({ ...defaults, name, options, body }, options)
 }
 
 /** The values are checked when the scenario runs. */

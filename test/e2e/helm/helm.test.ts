@@ -50,7 +50,7 @@ test('errors name the template of the object', async () => {
   const rejected = await runCliCommand(runCommand(), CHART, '--set', 'replicas=-1')
   expect(rejected.code).toBe(2)
   expect(rejected.err).toMatch(
-    /templates\/web.yaml:12:1: spec.replicas: .*\(Deployment\/default\/chart, rendered by helm\)/,
+    /templates\/web.yaml: spec.replicas: .*\(Deployment\/default\/chart, rendered by helm from the object at line 12\)/,
   )
   const failed = await runCliCommand(runCommand(), CHART, '--set', 'migration=exit 1', '--json')
   expect(failed.code).toBe(1)

@@ -16,7 +16,7 @@ import type { Release } from '#runtime/cluster/helm/storage'
 import { useHelm } from '#test/support/helm'
 import { KubectlSession } from '#test/support/kubectl/session'
 import { IS_SOAK, sampleRows } from '#test/support/soak'
-import { FIXED_SEQUENCES, generateSequence, PIPELINE_SEQUENCE } from './sequences.ts'
+import { FIXED_SEQUENCES, generateSequence, PIPELINE_SEQUENCE, REPEATED_OBJECT_SEQUENCE } from './sequences.ts'
 
 const ALL_SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
 const SEEDS = process.env['ORRERY_HELM_SEEDS']?.split(',').map(Number) ?? sampleRows(ALL_SEEDS, 1)
@@ -165,6 +165,11 @@ describe.for([3, 4] as const)('Helm %i', (major) => {
     useHelm(context, major)
     const line = 'helm upgrade -i app test/e2e/helm/oracle-chart --no-hooks --set name=Invalid_Name'
     await expectAgreement([line, line])
+  })
+
+  test('agrees with the real one on a repeated object', { timeout: 600_000 }, async (context) => {
+    useHelm(context, major)
+    await expectAgreement(REPEATED_OBJECT_SEQUENCE)
   })
 
   // These vary the chart, so CI takes the first only with the newer Helm.

@@ -34,6 +34,15 @@ export const PIPELINE_SEQUENCE = [
   'helm uninstall app --no-hooks --keep-history --description last',
 ]
 
+/** Helm 4 accepts each command. Helm 3 fails whenever it has to create the repeated object. */
+export const REPEATED_OBJECT_SEQUENCE = [
+  deploy('copies=2,mark=a', '--no-hooks'),
+  deploy('copies=2,mark=b', '--no-hooks'),
+  deploy('copies=0', '--no-hooks'),
+  deploy('copies=2', '--no-hooks'),
+  'helm uninstall app --no-hooks',
+]
+
 /** Sequences for the parts of the chart that the generated ones leave out. */
 export const FIXED_SEQUENCES: Readonly<Record<string, readonly string[]>> = {
   'quirks of public charts': [deploy('quirks=true,mark=a'), deploy('quirks=true,mark=b'), 'helm uninstall app'],

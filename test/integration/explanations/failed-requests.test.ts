@@ -22,7 +22,7 @@ const base = createCluster({
 base.kubectl('scale deployment/ingress-nginx-controller -n ingress-nginx --replicas=1')
 base.runUntil(() => base.get('pods', { namespace: 'ingress-nginx' }).length === 1)
 // Each explanation replays all that follows, so the setup waits no longer than it must.
-base.waitForReady({ stableFor: 0 })
+base.runUntil((c) => c.deployment('ingress-nginx/deployment/ingress-nginx-controller').available)
 // The server gets a node of its own, so that its faults hit neither the client nor the ingress controller.
 const proxyNodes = base.get('pods', { namespace: 'ingress-nginx' }).map(({ spec }) => spec.nodeName)
 const node = base

@@ -40,6 +40,28 @@ test.for([3, 4] as const)('Helm %i reports a misspelt hook, and nothing else', (
   expect(warnings).toEqual([expect.stringMatching(/warning: skipping unknown hook.*pre-instal/)])
 })
 
+test.for([
+  [3, 1],
+  [4, 0],
+] as const)('Helm %i exits with %i for a chart that repeats an object, and warns', ([major, exitCode], context) => {
+  useHelm(context, major)
+  const { warnings } = run(({ helm }) => {
+    expect(helm.attempt(`install app ${writeChart(SETTINGS, SETTINGS)}`).exitCode).toBe(exitCode)
+  })
+  expect(warnings).toEqual([
+    expect.stringContaining('for ConfigMap/default/settings: the chart renders the object more than once'),
+  ])
+})
+
+test('an upgrade warns of an object that the chart defines in two ways', (context) => {
+  useHelm(context, 4)
+  const { warnings } = run(({ helm }) => {
+    helm(`install app ${writeChart(SETTINGS)}`)
+    helm(`upgrade app ${writeChart(SETTINGS, { ...SETTINGS, data: { a: 'b' } })}`)
+  })
+  expect(warnings).toEqual([expect.stringMatching(/^helm upgrade .* defines the object in different ways/)])
+})
+
 test('Helm 3 warns of an unknown field in an object that it creates', (context) => {
   useHelm(context, 3)
   const result = booted.fork().helm.attempt(`install app ${writeChart({ ...SETTINGS, date: { a: 'b' } })}`)

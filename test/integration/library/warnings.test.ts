@@ -128,7 +128,7 @@ test('the fix for an untested object depends on its kind', async () => {
 
 test('orrery run lists a CronJob beyond the look-ahead as an assumption, and does not warn', async () => {
   const { out } = await runCliCommand(runCommand(), write('yearly.yaml', CRON_JOB.replace('suspend: true,', '')))
-  expect(out).toMatch(/assumed: The test ended before this CronJob.*\n.*\n +CronJob\/default\/report/)
+  expect(out).toMatch(/assumed: CronJob\/default\/report: The test ended before this CronJob/)
   expect(out).not.toContain('WARN')
 })
 

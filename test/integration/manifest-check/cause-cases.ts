@@ -220,6 +220,25 @@ const withSidecar = (sidecar: object, replicas = 2) => {
 }
 const scraped = (path: string) => withSidecar({ readinessProbe: { httpGet: { port: 5_432, path } } }, 1)
 
+const apartBy = (topologyKey: string) =>
+  web(
+    {},
+    {
+      affinity: {
+        podAntiAffinity: {
+          requiredDuringSchedulingIgnoredDuringExecution: [
+            { topologyKey, labelSelector: { matchLabels: { app: 'other' } } },
+          ],
+        },
+      },
+    },
+  )
+const SETTINGS_HOOK: Manifest = {
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name: 'settings', annotations: { 'helm.sh/hook': 'pre-install' } },
+}
+
 export const CAUSE_CASES: readonly CauseCase[] = [
   ['quota', 'error', 'rollout', [quota('2'), web()], [quota('4'), web()]],
   [
@@ -356,6 +375,8 @@ export const CAUSE_CASES: readonly CauseCase[] = [
     [withContainer({ env: [{ name: 'LISTEN', value: ':%!d(float64=9121)' }] })],
     [withContainer({ env: [{ name: 'LISTEN', value: ':9121' }] })],
   ],
+  ['missing-topology', 'warning', 'deploy', [apartBy('example.com/rack')], [apartBy('topology.kubernetes.io/zone')]],
+  ['repeated-object', 'warning', 'deploy', [web(), SETTINGS_HOOK, SETTINGS_HOOK], [web(), SETTINGS_HOOK]],
   [
     'unexpanded-variable',
     'warning',

@@ -223,3 +223,61 @@ describe('a request leaves from the node of its sender', () => {
     },
   )
 })
+
+describe('a request for a name that the cluster does not know', () => {
+  const BACKEND = '{service: {name: web, port: {number: 80}}}'
+  const HTTP = `http: {paths: [{path: /, pathType: Prefix, backend: ${BACKEND}}]}`
+  const ingress = (spec: string) =>
+    `{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: a}, spec: {${spec}}}`
+  const route = (spec: string) =>
+    `{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: a}, spec: {${spec}}}`
+  const PARENT = 'parentRefs: [{name: main}]'
+  const gateway = (listener: string) =>
+    `\n---\n{apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: main}, spec: {gatewayClassName: a, listeners: [{name: a, port: 80, protocol: HTTP, ${listener}}]}}`
+  const ANY_HOST = ingress(`rules: [{${HTTP}}]`)
+  const HINT = "default/a has a rule without a host; to send the request there, pass from: 'outside'"
+
+  test.each([
+    ['an Ingress rule without a host', 'http://shop.local', true, ANY_HOST],
+    ['a default backend', 'http://shop', true, ingress(`defaultBackend: ${BACKEND}`)],
+    ['an HTTPRoute without hostnames', 'http://shop.local', true, route(PARENT)],
+    ['a listener without a hostname', 'http://shop.local', true, route(PARENT) + gateway('')],
+    ['a listener with a hostname', 'http://shop.local', false, route(PARENT) + gateway('hostname: blog.local')],
+    ['an HTTPRoute of a mesh', 'http://shop.local', false, route('parentRefs: [{kind: Service, name: web}]')],
+    ['an Ingress rule without a host', 'http://shop.local:8080', false, ANY_HOST],
+    ['an Ingress rule with a host', 'http://shop.local', false, ingress(`rules: [{host: blog.local, ${HTTP}}]`)],
+    ['an HTTPRoute with a hostname', 'http://shop.local', false, route(`${PARENT}, hostnames: [blog.local]`)],
+    ['an Ingress rule without a host', 'http://shop.default.svc', false, ANY_HOST],
+    ['an Ingress rule without a host', 'tcp://shop:5432', false, ANY_HOST],
+  ])("beside %s, %s gets a hint about from: 'outside': %s", (_, url, hasHint, manifest) => {
+    const cluster = base.fork()
+    cluster.apply(manifest)
+    const { failure } = cluster.request(url)
+    expect(failure?.error).toBe('unknown-host')
+    expect(failure?.reason.includes(HINT)).toBe(hasHint)
+  })
+
+  test('has the hint in its traffic, unless the name was that of a Service, or the test has chosen the sender', () => {
+    const cluster = base.fork()
+    cluster.apply(ANY_HOST)
+    const [unknown, deleted] = [cluster.traffic('http://shop'), cluster.traffic('http://web')]
+    expect(cluster.request('http://shop', { from: FROM_CLIENT.from }).failure?.reason).not.toContain(HINT)
+    cluster.kubectl('delete service web')
+    cluster.run('40s')
+    expect(unknown.outages[0]?.reason).toContain(HINT)
+    expect(deleted.lastResult?.failure?.reason).toMatch(/^no record for [^ ]+(, [^ ]+)*$/)
+  })
+
+  test('reaches the rule if it follows the hint', () => {
+    const cluster = createCluster({ nodes: 1, ingress: true })
+    cluster.apply(deployment('web', ''))
+    cluster.kubectl('expose deployment web --port=80')
+    cluster.apply(ANY_HOST)
+    cluster.waitForReady()
+    for (const url of ['http://shop.local', 'http://localhost']) {
+      expect(cluster.request(url).failure?.reason).toContain(HINT)
+      expect(cluster.request(url, { from: 'outside' }).status).toBe(200)
+    }
+    expect(cluster.request('http://localhost', { from: 'node-1' }).failure?.reason).not.toContain(HINT)
+  })
+})

@@ -20,7 +20,7 @@ beforeAll(async () => {
   // With one replica, the proxy, the server and the client each have a node of their own.
   base.kubectl('scale deployment/ingress-nginx-controller -n ingress-nginx --replicas=1')
   base.runUntil(() => base.get('pods', { namespace: 'ingress-nginx' }).length === 1)
-  base.waitForReady()
+  base.runUntil((c) => c.deployment('ingress-nginx/deployment/ingress-nginx-controller').available)
   const ingress = String(base.kubectl('get pods -n ingress-nginx -o jsonpath={.items[0].spec.nodeName}')).trim()
   const [server, client] = ['node-1', 'node-2', 'node-3'].filter((name) => name !== ingress)
   Object.assign(nodes, { ingress, server, client })

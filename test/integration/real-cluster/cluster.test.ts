@@ -4,6 +4,7 @@ import { matchers } from '#cli/public-api/vitest/matchers'
 import { addStorageWriteListener } from '#machines/control-plane/kube-apiserver/storage/write-listeners'
 import type { ApiObject } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
+import { setUpCluster } from '#runtime/cluster/install/set-up'
 import { createRealCluster } from '#runtime/cluster/real/real-cluster'
 import { listIgnoredOptions } from '#runtime/cluster/real-connection/support'
 import { passes } from '#runtime/testing/engine/evaluation/passes'
@@ -426,6 +427,19 @@ describe('refusals', () => {
     ],
   ])('%s is inconclusive even if it is caught', (name, use) => {
     expect(play((s) => expect(() => use(s)).toThrow(name))).toContain(`inconclusive | ${name}`)
+  })
+
+  test('provided creates only what lies in the namespace of the test, and vouches for the rest', () => {
+    const manifests = [{ ...pod('True'), spec: { ...podSpec, priorityClassName: 'urgent' } }]
+    const provided = { 'secret/a': ['url'], 'pvc/a': [], 'shop/secret/b': [], 'priorityclass/urgent': [], 'sc/a': [] }
+    setUpCluster(cluster, { manifests, provided })
+    const applied = JSON.stringify(server.commands)
+    expect(applied.match(/(?<=kind\W+)[A-Z]\w+/g)?.filter((kind) => kind !== 'List')).toEqual([
+      'Secret',
+      'PersistentVolumeClaim',
+      'Pod',
+    ])
+    expect(applied).not.toContain('storageClassName')
   })
 
   test('a manifest in another namespace is named, and nothing is applied', () => {

@@ -8,6 +8,7 @@ import type { CrdVersion } from '../crd/crd.ts'
 import { listUsedVolumes } from '../storage/used-volumes.ts'
 import { formatObjectId, type SimulationGapOccurrence } from './assumption.ts'
 import type { SimulationGapId } from './features.ts'
+import { isMonitoringKind } from './monitoring-kinds.ts'
 import { isNodeAutoscalerName, runsNodeAutoscaler } from './node-autoscalers.ts'
 import { OPERATED_KINDS } from './operated-kinds.ts'
 import { isCreatedFromTemplate, POD_SPEC_PATHS } from './origin.ts'
@@ -130,6 +131,11 @@ const ownAnnotationRule = (feature: SimulationGapId, key: string, writer: string
 const UNKNOWN_VALUES_RULE = ownAnnotationRule('unknown-value', 'orrery.dev/unknown-values', 'the simulator')
 const LOAD_RULE = ownAnnotationRule('declared-load', 'orrery.dev/load', 'cluster.load')
 const WORKING_TREE_RULE = ownAnnotationRule('working-tree', 'orrery.dev/assumed-sources', 'the simulator')
+
+function mayAffectApplication(spec: unknown): boolean {
+  const { group, names } = spec as { group: string; names: { kind: string } }
+  return !isMonitoringKind(group, names.kind)
+}
 
 function hasConvertedSelectableFields(spec: unknown): boolean {
   const { conversion, versions } = spec as { conversion?: { strategy?: string }; versions: readonly CrdVersion[] }
@@ -335,7 +341,7 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     'apiservices.apiregistration.k8s.io': [rule('api-service', 'spec.service')],
     'customresourcedefinitions.apiextensions.k8s.io': [
       rule('missing-crd', 'metadata', isPlaceholder('assumed')),
-      rule('operator', 'spec'),
+      rule('operator', 'spec', mayAffectApplication),
       rule('api-warning', 'spec.versions', mayRatchetRules),
       VALIDATION_RULE,
       rule('webhook-ca-bundle', 'spec.conversion.webhook.clientConfig.caBundle', isInvalidCaBundle),

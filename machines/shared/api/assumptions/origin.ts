@@ -60,10 +60,13 @@ export function getContainerManifestSource(
   const { kind, name } = inferWorkload(pod)
   const init = indexIn(spec.initContainers)
   const item = init < 0 ? `containers[${indexIn(spec.containers)}]` : `initContainers[${init}]`
+  const hasSidecar = spec.containers.length > 1 || spec.initContainers?.some((each) => each.restartPolicy === 'Always')
+  const hasCompanion = hasSidecar || container.lifecycle?.postStart !== undefined
   return {
     object: `${kind}/${metadata.namespace}/${name}`,
     field: `${POD_SPEC_PATHS.get(kind) ?? 'spec'}.${item}`,
     needsNonRootImage,
+    ...(hasCompanion && { hasCompanion }),
     undeclaredServicePorts: indexIn(spec.containers) === 0 ? listUndeclaredServicePorts(pod, services) : [],
     runsToCompletion:
       container.restartPolicy !== 'Always' && (init >= 0 || (spec.restartPolicy ?? 'Always') !== 'Always'),

@@ -101,3 +101,43 @@ export function getKindReleaseHint(simulated: KubernetesVersion, group: string, 
   const kind = getOwnProperty(PRERELEASE_KINDS, group)?.find((each) => each === name || guessPlural(each) === name)
   return kind && `${kind} has only alpha or beta API versions, which are not simulated`
 }
+
+/**
+ * The release that removed each beta version, from https://kubernetes.io/docs/reference/using-api/deprecation-guide/.
+ * An entry with a kind takes precedence over that of its API version.
+ */
+const REMOVED_VERSIONS: Readonly<Record<string, string>> = {
+  'admissionregistration.k8s.io/v1beta1 MutatingWebhookConfiguration': '1.22',
+  'admissionregistration.k8s.io/v1beta1 ValidatingWebhookConfiguration': '1.22',
+  'apiextensions.k8s.io/v1beta1': '1.22',
+  'apiregistration.k8s.io/v1beta1': '1.22',
+  'apps/v1beta1': '1.16',
+  'apps/v1beta2': '1.16',
+  'autoscaling/v2beta1': '1.25',
+  'autoscaling/v2beta2': '1.26',
+  'batch/v1beta1': '1.25',
+  'certificates.k8s.io/v1beta1 CertificateSigningRequest': '1.22',
+  'coordination.k8s.io/v1beta1 Lease': '1.22',
+  'discovery.k8s.io/v1beta1': '1.25',
+  'events.k8s.io/v1beta1': '1.25',
+  'extensions/v1beta1': '1.16',
+  'extensions/v1beta1 Ingress': '1.22',
+  'flowcontrol.apiserver.k8s.io/v1beta1': '1.26',
+  'flowcontrol.apiserver.k8s.io/v1beta2': '1.29',
+  'flowcontrol.apiserver.k8s.io/v1beta3': '1.32',
+  'networking.k8s.io/v1beta1 Ingress': '1.22',
+  'networking.k8s.io/v1beta1 IngressClass': '1.22',
+  'node.k8s.io/v1beta1': '1.25',
+  'policy/v1beta1': '1.25',
+  'rbac.authorization.k8s.io/v1beta1': '1.22',
+  'scheduling.k8s.io/v1beta1 PriorityClass': '1.22',
+  'storage.k8s.io/v1beta1 CSIDriver': '1.22',
+  'storage.k8s.io/v1beta1 CSINode': '1.22',
+  'storage.k8s.io/v1beta1 CSIStorageCapacity': '1.27',
+  'storage.k8s.io/v1beta1 StorageClass': '1.22',
+  'storage.k8s.io/v1beta1 VolumeAttachment': '1.22',
+}
+
+/** Returns the release, such as `1.22`, since which Kubernetes no longer serves a kind in this API version. */
+export const findRemovingRelease = (apiVersion: string, kind: string): string | undefined =>
+  getOwnProperty(REMOVED_VERSIONS, `${apiVersion} ${kind}`) ?? getOwnProperty(REMOVED_VERSIONS, apiVersion)

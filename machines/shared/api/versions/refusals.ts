@@ -3,7 +3,8 @@ import { type Features, resolveFeatures } from './features.ts'
 import { KUBERNETES_VERSIONS } from './releases.ts'
 
 /**
- * Names the nearest release, later ones first, in which a refused field is valid with the default gates.
+ * Names the nearest release, later ones first, that refuses no field with the default gates. A release that refuses
+ * only fewer fields is not named, because changing to it would not help.
  *
  * @param listRefused Returns the field paths that are refused with the given features.
  */
@@ -12,19 +13,15 @@ export function explainRefusal(
   listRefused: (features: Features) => readonly string[],
 ): string | undefined {
   const { release, gates } = features
-  const refused = listRefused(features)
+  const [accepted] = listRefused(features)
+  if (accepted === undefined) return undefined
   const index = KUBERNETES_VERSIONS.indexOf(release)
   const later = KUBERNETES_VERSIONS.slice(Object.keys(gates).length > 0 ? index : index + 1)
   for (const other of [...later, ...KUBERNETES_VERSIONS.slice(0, index).reverse()]) {
-    const remaining = listRefused(resolveFeatures({ kubernetesVersion: other }))
-    // A release may report the same mistake at a longer or shorter path.
-    const accepted = refused.find((field) => !remaining.some((path) => isOnSamePath(path, field)))
-    if (accepted === undefined) continue
+    if (listRefused(resolveFeatures({ kubernetesVersion: other })).length > 0) continue
     return other === release
       ? `Kubernetes ${other} accepts ${accepted} with its default feature gates`
       : `Kubernetes ${other} accepts ${accepted}, but the simulated version is ${release}`
   }
   return undefined
 }
-
-const isOnSamePath = (a: string, b: string): boolean => a.startsWith(b) || b.startsWith(a)

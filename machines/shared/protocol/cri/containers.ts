@@ -214,6 +214,8 @@ export interface ContainerManifestSource {
   readonly hasUnknownVariables?: boolean
   /** Whether `runAsNonRoot` depends on the image's user. */
   readonly needsNonRootImage?: boolean
+  /** Whether the pod has another container, or this one a `postStart` hook, which could open one of its ports. */
+  readonly hasCompanion?: boolean
   /** The target ports of the pod's Services that no container declares. Only the first container has them. */
   readonly undeclaredServicePorts?: readonly number[]
 }

@@ -26,6 +26,12 @@ type Outcome = 'failed' | 'inconclusive'
 export class Diagnostics {
   /** How far the run has looked ahead, if at all. */
   lookAhead: LookAheadResult | undefined
+  /**
+   * The missing objects and keys that a failure has named, so that no warning repeats them.
+   *
+   * @internal
+   */
+  readonly reportedAsMissing = new Set<string>()
   private readonly cluster: Cluster
   private readonly checks = new Set<string>()
   private readonly requirements: Requirement[] = []

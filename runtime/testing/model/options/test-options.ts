@@ -29,10 +29,10 @@ import {
   wholeNumber,
 } from '#base/schema'
 import type { Cluster } from '#runtime/cluster/cluster'
+import { withConfiguredWarnings } from '#runtime/cluster/config/warnings'
 import { createCluster } from '#runtime/cluster/create'
 import { type WaitOptions, waitEntries } from '#runtime/cluster/waits/waiting'
-import type { ClusterOptions } from '#runtime/cluster-state/options/options'
-import { clusterOptionsSchema } from '#runtime/cluster-state/options/schema'
+import { type ClusterOptions, parseClusterOptions } from '#runtime/cluster-state/options/options'
 import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent } from '../../graph/machine-model.ts'
 import { GRAPH_OPTIONS } from '../../graph/search.ts'
 import { isWildcard } from '../../graph/step.ts'
@@ -293,8 +293,8 @@ function resolveSetup(test: v.InferOutput<typeof modelTestSchema>, source: strin
       `${source}: nothing creates the system under test. Add cluster: { manifests: 'k8s/' }, or a function setup that returns the system.`,
     )
   // The result is not used, because `createCluster` derives some defaults from which options are set.
-  parseOptions(clusterOptionsSchema, cluster, `${source}: cluster`)
-  return { ...test, setup: bindToPathClock(() => createCluster(cluster)) }
+  parseClusterOptions(cluster, `${source}: cluster`)
+  return { ...withConfiguredWarnings(test, cluster), setup: bindToPathClock(() => createCluster(cluster)) }
 }
 
 /**

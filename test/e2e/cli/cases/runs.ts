@@ -33,6 +33,7 @@ const RUN: readonly Case[] = [
     effect: prints('PASS  1 of 1 workload ready'),
     flags: {
       '--quiet': ({ stdout }) => expect(stdout).not.toContain('ScalingReplicaSet'),
+      '--verbose': prints('kubectl get nodes'),
       ...createReporterAssertions('run'),
       '--log=out.jsonl': writesLog,
       '--report=out.html': writesReport,
@@ -116,6 +117,12 @@ const REPLAY: readonly Case[] = [
     prepare: recordRun(),
     exitCode: 2,
     flags: { '--strict': rejectsUnmodelled },
+  },
+  {
+    command: 'replay run.token example.ts',
+    files: { ...WEB, 'example.ts': createScenario("cluster.waitForReady(); cluster.kubectl('create configmap a')") },
+    prepare: recordRun('example.ts'),
+    flags: { '--verbose': prints('ScalingReplicaSet') },
   },
 ]
 

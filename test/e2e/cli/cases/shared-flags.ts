@@ -214,16 +214,57 @@ const RULES = { command: 'tools rules node-1 app' }
 /** Shows that a default cluster has none of the effects. */
 const withControl = (testCase: Case): Case => ({ ...testCase, control: Object.keys(testCase.flags ?? {}) })
 
+const { 'orrery.config.ts': _, ...INPUT_WITHOUT_CONFIG } = INPUT.files ?? {}
+
+const writes =
+  (file: string, text: string): Assertion =>
+  ({ workspace }) =>
+    expect(workspace.read(file)).toContain(text)
+
+/** `init` installs nothing for the user to see. It writes each flag down, in the config file or else in code. */
+const INIT_CASES: readonly Case[] = [
+  {
+    ...INPUT,
+    command: 'init',
+    needsProcess: true,
+    // With this dependency, `init` does not pack the package.
+    files: { ...INPUT_WITHOUT_CONFIG, 'package.json': '{ "devDependencies": { "kube-orrery": "*" } }' },
+    flags: {
+      '--manifests=app': writes('orrery.config.yaml', 'manifests: [app]'),
+      '--namespace=shop': writes('orrery.config.yaml', 'shop/secret/db'),
+      '--values=values.yaml': writes('orrery.config.yaml', 'values: [values.yaml]'),
+      '--set=b=from-flag': writes('orrery.config.yaml', 'set: [b=from-flag]'),
+      '--release=blue': writes('orrery.config.yaml', 'release: blue'),
+      '--chart-cache=cache': writes('orrery.config.yaml', 'chartCache: cache'),
+      '--api-versions=a.io/v1': writes('orrery.app.ts', "apiVersions: ['a.io/v1']"),
+      '--enable-helm': writes('orrery.app.ts', 'enableHelm: true'),
+      '--allow-remote': writes('orrery.app.ts', 'allowRemote: true'),
+    },
+  },
+  {
+    command: 'init --manifests=app.yaml',
+    files: { 'app.yaml': toYaml(createDeployment()) },
+    flags: { '--workload=absent': ({ output }) => expect(output).toContain('--workload default/deployment/web') },
+    exitCode: 2,
+  },
+  {
+    command: 'init',
+    flags: { '--assume-missing': ({ output }) => expect(output).toContain('is not needed') },
+    exitCode: 2,
+  },
+]
+
 export const SHARED_FLAG_CASES: readonly Case[] = [
   ...toCases(WHY, TOPOLOGY, DUMP, API_ONLY).map(withControl),
-  ...toCases(WHY, FAKE_NODES),
+  ...toCases(WHY, FAKE_NODES, INPUT),
   ...[RUN, TEST, INSPECT, SERVE].flatMap((form) => toCases(form, TOPOLOGY, DUMP, FAKE_NODES, API_ONLY, INPUT)),
   ...toCases(CHECK, TOPOLOGY, DUMP, SYSTEM_PODS, INPUT),
-  ...toCases(DRAW, TOPOLOGY, DUMP, FAKE_NODES, API_ONLY),
-  ...toCases(RULES, TOPOLOGY, DUMP, FAKE_NODES),
+  ...toCases(DRAW, TOPOLOGY, DUMP, FAKE_NODES, API_ONLY, INPUT),
+  ...toCases(RULES, TOPOLOGY, DUMP, FAKE_NODES, INPUT),
   ...[RUN, TEST, CHECK, INSPECT, SERVE, DRAW, WHY, RULES].map(ignoresConfig),
   // These forms create their clusters elsewhere.
   ...toCases({ command: 'run idle.ts app --stable-for=1s' }, DUMP, INPUT),
   ...toCases({ ...INSPECT, command: 'inspect idle.ts app --no-open' }, DUMP, INPUT),
   ...toCases({ command: 'draw etcd --overlay app' }, DUMP),
+  ...INIT_CASES,
 ]

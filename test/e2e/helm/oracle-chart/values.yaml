@@ -26,3 +26,5 @@ quirks: false
 namesake: false
 # Replaces the test hooks with two Pods, the second of which ends with this command.
 testPods: ''
+# How many identical copies of a ConfigMap the chart renders.
+copies: 0

@@ -41,6 +41,19 @@ describe('manifests', () => {
     expect((out + err).match(/v1 Endpoints is deprecated.*\[kubectl:apply\]/g)).toHaveLength(1)
   })
 
+  test('get a warning for a rule about zones, unless the nodes have zones', async () => {
+    const spread = '{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway}'
+    const pod = writeFixture(
+      'spread.yaml',
+      `{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: nginx}], topologySpreadConstraints: [${spread}]}}`,
+    )
+    const isWarned = async (...flags: string[]) => {
+      const { out, err } = await run(pod, '--until', 'pod/a=Ready', ...flags)
+      return (out + err).includes('[missing-topology:topology.kubernetes.io/zone]')
+    }
+    expect([await isWarned(), await isWarned('--zones', '2')]).toEqual([true, false])
+  })
+
   test('rejected by the API server exit with 2 and report source positions', async () => {
     const bad = writeFixture('bad.yaml', WEB_DEPLOYMENT_YAML.replace(/image: \S+/, 'imagePullPolicy: Sometimes'))
     const { err, code } = await run(bad)

@@ -34,7 +34,7 @@ const service = (name: string, port: number, namespace = 'default') =>
 
 test('each rejected object is reported at its own position', async () => {
   writeFixture('rejected/a.yaml', service('web', 80) + service('web', 70_000, 'kube-system'))
-  writeFixture('rejected/nested/b.yaml', service('db', 80, 'absent'))
+  writeFixture('rejected/nested/b.yaml', service('db', 70_001, 'absent'))
   writeFixture('rejected/package.json', '{}')
   const folder = join(directory, 'rejected')
   const { code, err } = await runCliCommand(runCommand(), folder)
@@ -42,7 +42,7 @@ test('each rejected object is reported at its own position', async () => {
   expect(err).toMatch(/Skipping .*package.json/)
   expect((await runCliCommand(runCommand(), folder)).err).not.toContain('Skipping')
   expect(err).toMatch(/a.yaml:18:13: spec.ports\[0\].port: .* \(Service\/kube-system\/web\)/)
-  expect(err).toMatch(/b.yaml:2:1: .*"absent" not found.* \(Service\/absent\/db\)/)
+  expect(err).toMatch(/b.yaml:9:13: spec.ports\[0\].port: .* \(Service\/absent\/db\)/)
   const objects = await loadManifests(join(folder, 'a.yaml'))
   expect(() => createCluster({ nodes: 0 }).apply(objects)).toThrow('a.yaml:18:13')
 })

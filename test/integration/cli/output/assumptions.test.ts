@@ -30,10 +30,11 @@ const replay = async (...flags: string[]) =>
 test.each(Object.entries({ run, check, replay }))(
   '%s reports assumptions, and fails with --strict',
   async (_, command) => {
-    expect(await command()).toMatchObject({
+    expect(await command('--verbose')).toMatchObject({
       code: 0,
       out: expect.stringContaining(`may block connections. [network-policy]\n    ${OBJECT} spec`),
     })
+    expect((await command()).out).toContain('may block connections. [network-policy]')
     const { code, out } = await command('--strict', '--json')
     expect(code).toBe(2)
     expect([JSON.parse(out)].flat()).toMatchObject([

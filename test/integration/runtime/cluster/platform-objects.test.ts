@@ -4,9 +4,10 @@ import { describeDuplicates } from '#manifests/duplicates'
 import { attachManifestSource } from '#manifests/source-position'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
-import { describeMissingObjects } from '#runtime/cluster/install/placeholders'
+import { listAbsentObjects } from '#runtime/cluster/install/placeholders'
 import { readApplication } from '#runtime/cluster/install/read-manifests'
 import { checkManifests } from '#runtime/manifest-check/check-manifests'
+import { runTest } from '#runtime/testing/engine/run'
 
 const empty = createCluster({ nodes: 1 })
 const object = (apiVersion: string, kind: string, fields = '', metadata = 'name: a') =>
@@ -29,6 +30,18 @@ describe('a kind that is not served', () => {
     cluster.apply(object(apiVersion, kind, 'spec: { any: 1 }'))
     expect(cluster.get(resource, 'a')).toMatchObject({ spec: { any: 1 } })
     expect(listAssumed(cluster, 'missing-crd')).toEqual([`CustomResourceDefinition/${resource}`])
+  })
+
+  test.each([
+    ['monitoring.coreos.com/v1', 'ServiceMonitor', ['missing-crd']],
+    ['monitoring.coreos.com/v1', 'PrometheusRule', ['missing-crd']],
+    ['monitoring.googleapis.com/v1', 'PodMonitoring', ['missing-crd']],
+    ['monitoring.coreos.com/v1', 'Prometheus', ['missing-crd', 'operator']],
+    ['example.com/v1', 'ServiceMonitor', ['missing-crd', 'operator']],
+  ])('needs no operator if it only monitors: %s %s assumes %j', (apiVersion, kind, features) => {
+    const cluster = empty.fork()
+    cluster.apply(object(apiVersion, kind, 'spec: {}'))
+    expect(cluster.assumptions.map(({ feature }) => feature)).toEqual(features)
   })
 
   test.each([
@@ -146,7 +159,7 @@ describe('objects of the platform', () => {
 
   test('do not include the class of a volume that was provisioned by hand', () => {
     const volume = object('v1', 'PersistentVolume', 'spec: { storageClassName: manual }')
-    expect(describeMissingObjects(empty, read(volume + claim('manual')))).toEqual([])
+    expect(listAbsentObjects(empty, read(volume + claim('manual')))).toEqual([])
   })
 })
 
@@ -200,6 +213,46 @@ describe('Secrets whose values are not in the input', () => {
   })
 })
 
+describe('a variable that nothing has substituted', () => {
+  const HINT = 'name the folder of the parent Flux Kustomization'
+  const describeOutcome = (text: string): string => {
+    const cluster = empty.fork()
+    try {
+      cluster.apply(text)
+      cluster.waitForReady({ within: '10s' })
+      return 'ready'
+    } catch (error) {
+      return String(error)
+    }
+  }
+
+  test.each<[string, (value: string) => string]>([
+    ['a number', (value) => pod(`ports: [{ containerPort: "${value}" }]`)],
+    ['a quantity', (value) => pod(`resources: { requests: { cpu: "${value}" } }`)],
+    ['a host', (value) => object('networking.k8s.io/v1', 'Ingress', `spec: { rules: [{ host: "www.${value}" }] }`)],
+    ['a namespace', (value) => object('v1', 'ConfigMap', '', `name: a, namespace: "${value}"`)],
+    ['an image', (value) => object('v1', 'Pod', `spec: { containers: [{ name: app, image: "shop:${value}" }] }`)],
+  ])('gets a hint if it makes %s invalid, unlike another mistake', (_, define) => {
+    expect(describeOutcome(define('${VALUE}'))).toContain(HINT)
+    const other = describeOutcome(define('$VALUE'))
+    expect(other).toContain('$VALUE')
+    expect(other).not.toContain(HINT)
+  })
+
+  test("gets a hint in a Secret's data, which the API server does not quote", () => {
+    expect(describeOutcome(object('v1', 'Secret', 'data: { a: "${VALUE}" }'))).toContain(HINT)
+    expect(describeOutcome(object('v1', 'Secret', 'data: { a: "!" }, stringData: { b: "${B}" }'))).not.toContain(HINT)
+  })
+
+  test('is not blamed for a script in place of a list', () => {
+    expect(describeOutcome(pod('command: "echo ${HOME}"'))).toMatch(/must be an array, not the string "[^"]*" \(/)
+  })
+
+  test('is left alone where it is valid', () => {
+    expect(describeOutcome(pod('env: [{ name: A, value: "${B}" }]'))).toBe('ready')
+  })
+})
+
 describe('an object that is defined twice', () => {
   const hook = (events: string) => object('v1', 'ConfigMap', '', `name: a, annotations: { helm.sh/hook: "${events}" }`)
   const [settings, namespace] = [object('v1', 'ConfigMap'), object('v1', 'Namespace')]
@@ -215,18 +268,42 @@ describe('an object that is defined twice', () => {
 
   test.each([
     settings + settings,
+    hook('pre-install') + hook('pre-install'),
     namespace + namespace,
     hook('pre-install') + settings,
     hook('pre-install') + hook('pre-upgrade'),
   ])('is allowed where the definitions do not conflict: %s', (text) => expect(read(text)).toHaveLength(2))
 
-  test('is an error in one Helm release, even if the definitions are equal', () => {
-    const rendered = read(settings + settings).map((each) => ({
+  const render = (text: string, chart = 'chart', application?: string) =>
+    read(text).map((each) => ({
       ...each,
-      source: { file: 'chart', line: 1, column: 1, renderedBy: 'helm' },
+      source: { file: chart, line: 1, column: 1, renderedBy: 'helm', chart, ...(application && { application }) },
     }))
-    expect(describeDuplicates(rendered)).toHaveLength(1)
+  const listWarnings = (manifests: ReturnType<typeof read>) => {
+    const cluster = empty.fork()
+    const { result } = runTest(cluster, () => cluster.apply(manifests.map(attachManifestSource)))
+    return result.warnings.filter(({ id }) => id === 'kubectl:apply').map(({ message }) => message)
+  }
+
+  test('is a warning in one chart if the definitions are equal', () => {
+    const rendered = render(settings + settings + settings)
+    expect(describeDuplicates(rendered)).toEqual([])
+    expect(listWarnings(rendered)).toEqual([
+      expect.stringContaining('for ConfigMap/default/a: the chart renders the object more than once'),
+    ])
   })
+
+  test.each([
+    ['plain files', read(settings + settings)],
+    ['a Namespace', render(namespace + namespace)],
+    ['a hook that stands in for the object', render(hook('pre-install') + settings)],
+    ['two applications', [...render(settings, 'chart', 'one'), ...render(settings, 'chart', 'two')]],
+  ])('is no warning for %s', (_, manifests) => expect(listWarnings(manifests)).toEqual([]))
+
+  test.each([
+    ['one chart with different definitions', [...render(settings), ...render(otherSettings)]],
+    ['two charts with equal definitions', [...render(settings), ...render(settings, 'other')]],
+  ])('is an error in %s', (_, manifests) => expect(describeDuplicates(manifests)).toHaveLength(1))
 
   test('may differ between two applications if it is a CRD', () => {
     const define = (application: string, label: string) =>

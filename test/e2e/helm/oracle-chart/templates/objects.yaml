@@ -2,6 +2,13 @@ apiVersion: v1
 kind: ConfigMap
 metadata: { name: {{ .Values.name }} }
 data: { {{ .Values.mark }}: "{{ .Release.Revision }}" }
+{{- range until (int .Values.copies) }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: repeated }
+data: { mark: {{ $.Values.mark }} }
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -93,7 +93,7 @@ test('workloads keep their outcome after garbage collection', async () => {
 test('run names the workloads that it did not check', async () => {
   const paused = job('paused', 'exit 1')
   const { out } = await run([cronJob('@yearly'), { ...paused, spec: { ...paused.spec, suspend: true } }])
-  expect(out).toContain('CronJob/default/cron spec.schedule')
+  expect(out).toContain('assumed: CronJob/default/cron: The test ended before')
   expect(out).toContain('Job/default/paused was not checked')
   expect(out).toContain('DONE  nothing was checked')
 })

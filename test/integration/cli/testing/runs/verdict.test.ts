@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
@@ -106,6 +106,19 @@ test('an assertion that fails during the boot is a failure with a replay', async
   const first = await orrery('test', file, '--faults=none', '--seeds=1')
   for (const result of [first, await replayPrinted(first.out)])
     expect(result).toMatchObject({ code: 1, err: '', out: expect.stringContaining('boom') })
+})
+
+test('a recording keeps an add-on that was inferred from manifests, and needs no file of theirs', async () => {
+  const spec = { defaultBackend: { service: { name: 'web', port: { number: 80 } } } }
+  const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'web' }, spec }
+  const manifests = write('ingress.json', JSON.stringify(ingress))
+  const file = writeScenario('routed', "assert.ok(s.exists('ingress/web'))", JSON.stringify({ nodes: 1, manifests }))
+  const { token } = JSON.parse((await orrery('run', file, '--json')).out)
+  rmSync(manifests)
+  expect(await orrery('why', 'ingress-nginx/deployment/ingress-nginx-controller', token)).toMatchObject({
+    code: 0,
+    err: '',
+  })
 })
 
 test('a replay judges the present code', async () => {

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
+import { getManifestId } from '#manifests/source-position'
 import { createCluster } from '#runtime/cluster/create'
 import { HookFailedError } from '#runtime/cluster/install/hooks'
-import { describeMissingObjects } from '#runtime/cluster/install/placeholders'
+import { listAbsentObjects } from '#runtime/cluster/install/placeholders'
 import { readLocatedManifests } from '#runtime/cluster/install/read-manifests'
 import { checkManifests } from '#runtime/manifest-check/check-manifests'
 import { BACKEND, rule, SERVICE_CONFIG } from '#test/support/fixtures/webhooks'
@@ -152,8 +153,8 @@ describe('missing objects', () => {
   const MISSING = ['ConfigMap/shop/settings', 'Namespace/shop', 'Secret/shop/db']
 
   test('are named once each', () => {
-    const lines = describeMissingObjects(empty, readLocatedManifests(input, empty.reader.profile, {}))
-    expect(lines.map((line) => /(\S+) is not in your manifests/.exec(line)?.[1]).sort()).toEqual(MISSING)
+    const absent = listAbsentObjects(empty, readLocatedManifests(input, empty.reader.profile, {}))
+    expect(absent.map(({ placeholder }) => getManifestId(placeholder)).sort()).toEqual(MISSING)
   })
 
   test('get placeholders with every referenced key, as assumptions', () => {

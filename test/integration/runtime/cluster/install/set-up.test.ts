@@ -14,7 +14,6 @@ import { isModel } from '#cli/testing/test-files/model-scenarios'
 import { replayRecording } from '#runtime/actor-system/replay/record'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { runKubectl } from '#runtime/cluster/commands/run-kubectl'
-import { parseConfig } from '#runtime/cluster/config/config'
 import { createCluster } from '#runtime/cluster/create'
 import { isManifestPath, setManifestReader } from '#runtime/cluster/install/manifest-paths'
 import { InvalidManifestError, readManifestsToApply } from '#runtime/cluster/install/read-manifests'
@@ -339,7 +338,6 @@ describe('the options manifests and namespace', () => {
   })
 
   test.for([
-    ['a config file', (options: object) => parseConfig(options), 'a config file cannot set it'],
     ['ready: false', (options: object) => createCluster({ ...options, ready: false }), 'remove "ready: false"'],
     [
       'a manifest check',

@@ -56,6 +56,16 @@ test.each([
     /no kind "Deployment" in "v1"; did you mean apiVersion: apps\/v1, kind: Deployment\?/,
   ],
   [
+    'a removed API version',
+    'apiVersion: extensions/v1beta1\nkind: Deployment\nmetadata: {name: a}\n',
+    /"extensions\/v1beta1", an API version that Kubernetes 1\.16 removed; did you mean apiVersion: apps\/v1/,
+  ],
+  [
+    'a kind that outlived the rest of its API version',
+    'apiVersion: extensions/v1beta1\nkind: Ingress\nmetadata: {name: a}\n',
+    /Kubernetes 1\.22 removed/,
+  ],
+  [
     'an unknown kind without a version',
     'apiVersion: a.b/\nkind: Lamp\nmetadata: {name: a}\n',
     /no kind "Lamp" in "a\.b\/"; a custom resource has an apiVersion such as/,

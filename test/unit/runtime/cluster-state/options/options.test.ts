@@ -43,7 +43,10 @@ const pool = (fields: object) => ({ nodePools: [{ name: 'a', size: 1, ...fields 
 const profile = (fields: object) => ({ images: [{ image: '*', ...fields }] })
 
 test.each([
-  [{ node: 3 }, 'node: unknown field; did you mean "nodes"? Choose from namespace, manifests, kubernetesVersion, '],
+  [
+    { node: 3 },
+    'node: unknown field; did you mean "nodes"? Choose from namespace, manifests, provided, kubernetesVersion, ',
+  ],
   [{ nodes: 1.5 }, 'nodes: expected a whole number from 0 to 10000, but got 1.5'],
   [{ controlPlanes: 0 }, 'controlPlanes: expected a whole number from 1 to 100, but got 0'],
   [{ cni: 'kalico' }, 'cni: unknown value "kalico"; did you mean "calico"? Choose from kindnet, flannel, calico'],

@@ -142,7 +142,7 @@ function listBadValues(name: string, valid: unknown): readonly unknown[] {
 }
 
 test('the full config is valid', () => {
-  expect(parseConfig(CONFIG)).toEqual(CONFIG)
+  expect(parseConfig(CONFIG).values).toEqual(CONFIG)
 })
 
 test('every bad value at every depth is rejected with its path', () => {
@@ -172,5 +172,5 @@ test('no option or setting accepts null, including those that the full config la
 })
 
 test('omitted options stay omitted, so that flags can still change their defaults', () => {
-  expect(parseConfig({ $schema: 'a.json', cloud: 'aws', check: {} })).toEqual({ cloud: 'aws', check: {} })
+  expect(parseConfig({ $schema: 'a.json', cloud: 'aws', check: {} }).values).toEqual({ cloud: 'aws', check: {} })
 })

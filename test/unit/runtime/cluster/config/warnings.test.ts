@@ -29,7 +29,7 @@ test('a subject may have colons', () => {
     'upstream-bug': 'off',
     'unused-profile:nginx:1': 'off',
   } as const
-  expect(parseConfig({ warnings })).toEqual({ warnings })
+  expect(parseConfig({ warnings }).values).toEqual({ warnings })
   expect(getWarningLevel(warnings, 'unused-profile:nginx:1')).toBe('off')
   expect(getWarningLevel(warnings, 'unused-profile:nginx')).toBe('warn')
   expect(getWarningLevel(warnings, 'program')).toBe('fail')

@@ -45,6 +45,62 @@ test.each<[Id, string, ...ScenarioBody[]]>([
   expect(formatDiagnostics(verdict)).toContain(`This may be because no controller runs ${id}`)
 })
 
+const deployApi =
+  (settings: Parameters<typeof createApp>[1]): ScenarioBody =>
+  (s) =>
+    void s.apply(createApp('api', settings))
+const awaitApi: ScenarioBody = (s) => s.eventually('api is up', (c) => c.deployment('api').available)
+const readSecret = (name: string) => deployApi({ container: `envFrom: [{secretRef: {name: ${name}}}]` })
+const runScript = (script: string) =>
+  deployApi({ container: `command: [sh, -c, '${script}'], readinessProbe: {tcpSocket: {port: 80}}` })
+const breakImage: ScenarioBody = (s) => void s.kubectl.setImage('deployment/api', { main: 'registry.invalid/api' })
+const awaitRollout: ScenarioBody = (s) => void s.kubectl('rollout status deployment/api --timeout=15s')
+const requestApi: ScenarioBody = (s) => s.assert.equal(s.request('http://api').status, 200)
+const dropRequests: ScenarioBody = (s) => {
+  const requests = s.traffic('http://api', { perSecond: 20 })
+  s.always('no request fails', () => requests.failed === 0)
+  s.kubectl('rollout restart deployment/api')
+  s.run('10s')
+}
+const pause: ScenarioBody = (s) => s.run('8s')
+const applyService =
+  (spec: string): ScenarioBody =>
+  (s) =>
+    void s.apply(`{apiVersion: v1, kind: Service, metadata: {name: api}, spec: {${spec}}}`)
+const selectNoPod = applyService('selector: {app: shop}, ports: [{port: 80}]')
+
+test.each<[Id, string, ...ScenarioBody[]]>([
+  [DATABASE, 'a Secret of another name', readSecret('payments'), wait],
+  [KEDA, "a Secret with the scaler's name", readSecret('web-keys'), awaitApi],
+  [DATABASE, 'a pod that fits on no node', deployApi({ pod: 'nodeSelector: {disk: ssd}' }), awaitApi],
+  [KEDA, 'an image that cannot be pulled', deployApi({}), breakImage, awaitRollout],
+  [DATABASE, 'a crash', runScript('exit 1'), awaitApi],
+  [DATABASE, 'a request to a Service whose pod crashes', runScript('exit 1'), pause, requestApi],
+  [KEDA, 'requests that a rollout drops', deployApi({}), pause, dropRequests],
+  [KEDA, 'a request to an unknown host', requestApi],
+  [KEDA, 'a selector that matches no pod', selectNoPod, pause, requestApi],
+  [DATABASE, 'a request to a workload without replicas', deployApi({ replicas: 0 }), pause, requestApi],
+  [DATABASE, 'an invalid manifest', applyService('')],
+])('%s is not offered as the cause of %s', (id, _, ...steps) => {
+  const verdict = play(id, ...steps)
+  expect(verdict.status).toBe('failed')
+  expect(formatDiagnostics(verdict)).not.toContain('This may be because')
+})
+
+test.each<[Id, string, ...ScenarioBody[]]>([
+  [DATABASE, 'a crash for lack of its Service', runScript('nc -z db-rw 5432 || exit 1'), awaitApi],
+  [KEDA, 'a request to a workload without replicas', deployApi({ replicas: 0 }), pause, requestApi],
+  [ROLLOUT, 'a request to a workload without replicas', deployApi({ replicas: 0 }), pause, requestApi],
+  [ROLLOUT, 'a selector that matches no pod', selectNoPod, pause, requestApi],
+])('%s is offered as the cause of %s', (id, _, ...steps) => {
+  expect(formatDiagnostics(play(id, ...steps))).toContain(`This may be because no controller runs ${id}`)
+})
+
+test('of two operators, only the one that could explain the failure is offered', () => {
+  const verdict = play(KEDA, (s) => void s.apply(MANIFESTS[DATABASE]), readSecret('db-app'), awaitApi)
+  expect(formatDiagnostics(verdict)).toContain(`This may be because no controller runs ${DATABASE}.`)
+})
+
 test.each(IDS)('beside %s, a pass has an unmodelled assumption', (object) => {
   const { status, assumptions } = play(object, (s) => s.assert.ok(s.deployment('web').replicas <= 10))
   expect(status).toBe('passed')

@@ -97,7 +97,7 @@ describe('a correct scenario passes without a warning beside', () => {
   const AUTOSCALER = `{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web},
     spec: {maxReplicas: 5, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}}`
   const CLAIM = `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
-    spec: {storageClassName: missing, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`
+    spec: {storageClassName: '', accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`
   const losingTheSpareNode: ScenarioBody = ({ cluster, faults }) =>
     void faults.powerOff(cluster.deployment('web').pods[0]?.nodeName === 'node-1' ? 'node-2' : 'node-1')
   const sendingTraffic: ScenarioBody = ({ apply, run, traffic, always }) => {
@@ -183,9 +183,11 @@ describe('a model', () => {
     expect(await run(pod('', {}, { activeDeadlineSeconds: 72_000 }), { always })).toBe('failed')
   })
 
-  test('gets no warning while the kubelet retries a pod that lacks a ConfigMap', async () => {
+  test('gets only the warning about the reference while the kubelet retries a pod that lacks a ConfigMap', async () => {
     const waiting = pod('', { envFrom: [{ configMapRef: { name: 'missing' } }] })
-    expect(await run(waiting, { always: { isWebUp } })).toBe('passed')
+    expect(await run(waiting, { always: { isWebUp } })).toBe(
+      'passed, Pod/default/db needs the ConfigMap default/missing',
+    )
   })
 })
 

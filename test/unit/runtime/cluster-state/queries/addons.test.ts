@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ApiObject } from '#protocol/objects'
-import { isAddon } from '#runtime/inspection/trace/addons'
+import { isAddon } from '#runtime/cluster-state/queries/addons'
 
 const spec = { containers: [{ image: 'orrery.dev/ingress-controller:1' }] }
 

@@ -2,7 +2,7 @@
 import { isBuiltInIngressController } from '#machines/addons/ingress/manifests'
 import { isSystemWorkload } from '#machines/addons/kubeadm/manifests'
 import type { ApiObject } from '#protocol/objects'
-import { getTemplatePod } from '#runtime/cluster-state/queries/pod-templates'
+import { getTemplatePod } from './pod-templates.ts'
 
 /** Whether an object is a pod or a workload of a system component or of a built-in add-on. */
 export function isAddon(object: ApiObject): boolean {

@@ -1,0 +1,266 @@
+/** Creates the vitest project of `orrery init` around its tests, or adds what an existing project lacks. */
+import { execFileSync, execSync } from 'node:child_process'
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
+import { dirname, join, relative, resolve, sep } from 'node:path'
+import { getErrorMessage } from '#actor-model/base/error-message'
+import { findUnsafeReason, isFile, isInside, listFolder } from '../common/confine.ts'
+import { InvalidInputError } from '../common/errors.ts'
+import { PACKAGE_ROOT } from '../common/package-root.ts'
+import { withTemporaryFolder } from '../common/run-tool.ts'
+import { readIgnoreRules } from '../helm/ignore.ts'
+import { isChart } from '../helm/render.ts'
+import { writeUnfilteredFile } from '../output/files.ts'
+import { quoteForShell } from '../output/shell.ts'
+import { reportSkipped } from '../output/skipped-files.ts'
+import { printLine } from '../output/terminal.ts'
+import { formatArray, joinLines, quote } from './code.ts'
+import { DRAWING_FILE } from './test-files.ts'
+
+type PackageManifest = Partial<Record<'scripts' | 'dependencies' | 'devDependencies', Record<string, string>>> & {
+  type?: string
+  private?: boolean
+  files?: string[]
+}
+
+const DEPENDENCIES = ['@types/node', '@xstate/graph', 'esbuild', 'rxjs', 'typescript', 'vitest', 'xstate']
+const TSCONFIG = {
+  compilerOptions: {
+    target: 'es2023',
+    module: 'preserve',
+    strict: true,
+    noEmit: true,
+    skipLibCheck: true,
+    allowImportingTsExtensions: true,
+    types: ['node'],
+  },
+  // Other folders may hold code whose packages are not installed, such as the guides' examples. Imports are followed.
+  include: ['*.ts', '*.mts', '**/*.test.*', '**/*.spec.*'],
+}
+
+const formatJson = (value: object, indent = '  '): string => `${JSON.stringify(value, undefined, indent)}\n`
+
+/**
+ * Vitest matches these against absolute paths. A leading `**` would miss a project below a hidden folder, and would
+ * match the recording of a failed test, which would then run again without end.
+ */
+const ANY_FOLDERS = '*((?!orrery-results/|coverage/)*/)'
+const RERUN_PATTERNS = [`${ANY_FOLDERS}!(*.test|*.spec).{yaml,yml,json,tpl,env,js,mjs,cjs,ts,mts,cts}`, '**/Dockerfile']
+
+const STANDARD_CHART_ENTRIES = ['.helmignore', 'Chart.lock', 'charts', 'files', 'templates']
+const GENERATED_ENTRIES = ['.git', 'coverage', 'node_modules', 'orrery-results']
+
+/** A wildcard stands for each character that may be special in a pattern or in a string literal. */
+const toPathPattern = (path: string): string => path.replaceAll(sep, '/').replace(/[^\w./-]/g, '[^/]')
+
+/** Lists patterns for all files of a chart, since a template can read any. Tests may share the chart's folder. */
+function listChartPatterns(chart: string, project: string): string[] {
+  const files = `${ANY_FOLDERS}!(*.test.?s|*.spec.?s)`
+  const path = relative(project, chart)
+  if (path !== '') return [`${ANY_FOLDERS}${toPathPattern(path)}/${files}`]
+  // A pattern for the whole project would match a log or a report, so each run would start another.
+  const entries = listFolder(chart, chart, readIgnoreRules(chart))
+    .files.map((file) => relative(chart, file).split(sep)[0] as string)
+    .filter((name) => !GENERATED_ENTRIES.includes(name) && !/\.(ya?ml|json|[cm]?[jt]s|log)$/.test(name))
+  const names = [...new Set([...STANDARD_CHART_ENTRIES, ...entries])].map(toPathPattern).join(',')
+  return [`${ANY_FOLDERS}{${names}}`, `${ANY_FOLDERS}{${names}}/${files}`]
+}
+
+/**
+ * Returns the folders outside the project that hold `inputs`, relative to the project, without those inside another.
+ */
+function listOutsideFolders(project: string, inputs: readonly string[]): string[] {
+  const folders = inputs
+    .filter((path) => existsSync(path) && !isInside(resolve(project), path))
+    // Watching a folder that holds the project would also watch its node_modules.
+    .map((path) => (isFile(path) && !isInside(dirname(path), resolve(project)) ? dirname(path) : path))
+    .filter((path) => !isInside(path, resolve(project)))
+  const outermost = folders.filter((path) => !folders.some((other) => other !== path && isInside(other, path)))
+  return [...new Set(outermost)].map((path) => relative(project, path).replaceAll(sep, '/'))
+}
+
+/** Vitest watches only its own folder, and those entries of this setting that are plain paths. */
+function formatRerunSetting(patterns: readonly string[], outsideFolders: readonly string[]): string {
+  const items = patterns.map(quote)
+  if (outsideFolders.length > 0) items.push('...manifestFolders.map((path) => join(import.meta.dirname, path))')
+  return formatArray('    forceRerunTriggers: ', items, ',')
+}
+
+const SETUP_FILE = 'orrery.setup.ts'
+function formatVitestConfig(patterns: readonly string[], outsideFolders: readonly string[]): string {
+  const watchesOutside = outsideFolders.length > 0
+  const start = joinLines([
+    watchesOutside && "import { join } from 'node:path'",
+    "import { fileURLToPath } from 'node:url'",
+    "import { defineConfig } from 'vitest/config'",
+    watchesOutside && `\n${formatArray('const manifestFolders = ', outsideFolders.map(quote))}`,
+  ])
+  return `${start}
+export default defineConfig({
+  test: {
+    // Test files share a process, so that the simulator is loaded and optimized once. The setup file says what else
+    // they share. To give each file its own process, which takes two or three times as long, run vitest --isolate.
+    isolate: false,
+    setupFiles: [fileURLToPath(new URL('./${SETUP_FILE}', import.meta.url))],
+    // A simulation can take longer than vitest's defaults of 5 and 10 seconds. scenarioTest and testModel have realTimeout.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
+    // Manifests and programs are read, not imported, so --watch and --changed must be told about them.
+    // Leave out the folders to which tests write, as with orrery-results.
+${formatRerunSetting(patterns, outsideFolders)}
+  },
+})
+`
+}
+
+const VITEST_SETUP = `import nodeModule from 'node:module'
+import { vi } from 'vitest'
+
+// From version 22.10, Node.js can keep the compiled simulator for the next run.
+const { enableCompileCache } = nodeModule as { enableCompileCache?: () => void }
+enableCompileCache?.()
+
+// This runs before each test file, which thus gets new copies of your modules, and no mocks or stubs of another file.
+// Files still share the packages in node_modules, added matchers, real timers and listeners that were left behind,
+// and whatever they assign directly to process.env or globalThis. Use vi.stubEnv and vi.stubGlobal for those two.
+// A vi.doMock that no import follows applies to the next file.
+vi.resetModules()
+vi.restoreAllMocks()
+vi.useRealTimers()
+vi.unstubAllEnvs()
+vi.unstubAllGlobals()
+`
+
+export interface ProjectContent {
+  /** The config file and the tests, by name. */
+  readonly files: Readonly<Record<string, string>>
+  /** The charts whose files the tests read. */
+  readonly charts: readonly string[]
+  /** The absolute paths of the other files and folders that the tests read. */
+  readonly inputs: readonly string[]
+}
+
+/** Writes the files that the folder lacks. Returns the commands that install the project, and the one that tests it. */
+export function createProject(folder: string, { files, charts, inputs }: ProjectContent) {
+  const patterns = [...RERUN_PATTERNS, ...charts.flatMap((path) => listChartPatterns(path, folder))]
+  const entriesBefore = readdirSync(folder)
+  const vitestConfig = findVitestConfig(folder)
+  const tsconfig = join(folder, 'tsconfig.json')
+  // An existing tsconfig.json may emit files, and existing tests may never have been type-checked.
+  const checksTypes = !existsSync(tsconfig) && vitestConfig === undefined
+  // npm appends the arguments of `npm test -- FILE` to the script, so vitest comes last.
+  const testScript = checksTypes ? 'tsc && vitest run' : 'vitest run'
+  const packages = DRAWING_FILE in files ? [...DEPENDENCIES, 'tsx'].sort() : DEPENDENCIES
+  const { scripts } = extendPackageManifest(folder, packages, testScript)
+  addFile(tsconfig, formatJson(TSCONFIG))
+  addFile(join(folder, '.gitignore'), 'node_modules\norrery-results\n')
+  const ownVitestConfig = formatVitestConfig(patterns, listOutsideFolders(folder, inputs))
+  addFile(vitestConfig ?? join(folder, 'vitest.config.mts'), ownVitestConfig)
+  if (vitestConfig === undefined) addFile(join(folder, SETUP_FILE), VITEST_SETUP)
+  for (const [name, text] of Object.entries(files)) addFile(join(folder, name), text)
+  if (isChart(folder) && charts.length > 0) extendHelmIgnore(folder, entriesBefore)
+
+  const chartPatterns = patterns.slice(RERUN_PATTERNS.length)
+  if (vitestConfig !== undefined && !containsAll(vitestConfig, ['(?!orrery-results/', ...chartPatterns])) {
+    printLine(`\nTo rerun tests when a manifest or a program changes, add this under \`test\` in ${vitestConfig}:`)
+    printLine(formatRerunSetting(patterns, []))
+  }
+  const install = folder === '.' ? 'npm install' : `cd ${quoteForShell(folder)} && npm install`
+  return { install, test: scripts?.test?.endsWith('vitest run') ? 'npm test' : 'npx vitest run' }
+}
+
+function addFile(path: string, content: string): void {
+  const isKept = existsSync(path)
+  if (!isKept) writeUnfilteredFile(path, content)
+  printLine(`${isKept ? 'kept   ' : 'created'} ${path}`)
+}
+
+function containsAll(file: string, parts: readonly string[]): boolean {
+  const text = readFileSync(file, 'utf8')
+  return parts.every((part) => text.includes(part))
+}
+
+/** Keeps the project out of the chart whose folder it shares. Helm would store it in every release and package. */
+function extendHelmIgnore(folder: string, entriesBefore: readonly string[]): void {
+  const path = join(folder, '.helmignore')
+  if (existsSync(path) && findUnsafeReason(path, folder) !== undefined)
+    return reportSkipped(path, 'not a file of the chart')
+  const text = existsSync(path) ? readFileSync(path, 'utf8') : ''
+  const rules = text.split(/\r?\n/)
+  const created = readdirSync(folder).filter((name) => !entriesBefore.includes(name))
+  const added = ['node_modules', 'orrery-results', 'package-lock.json', ...created]
+    .map((name) => `/${name}`)
+    .filter((rule) => !rules.includes(rule))
+  if (added.length === 0) return
+  const separator = text === '' || text.endsWith('\n') ? '' : '\n'
+  writeUnfilteredFile(path, `${text}${separator}${added.join('\n')}\n`)
+  printLine(`${text === '' ? 'created' : 'updated'} ${path}`)
+}
+
+/** Returns the file that Vitest reads. A new `vitest.config` would hide an existing `vite.config`. */
+function findVitestConfig(folder: string): string | undefined {
+  const names = readdirSync(folder).filter((name) => /^vite(st)?\.config\.[cm]?[jt]s$/.test(name))
+  const name = names.find((each) => each.startsWith('vitest')) ?? names[0]
+  return name && join(folder, name)
+}
+
+/** Adds the missing packages, and `testScript` unless the project has a test script. Returns the result. */
+function extendPackageManifest(folder: string, packages: readonly string[], testScript: string): PackageManifest {
+  const path = join(folder, 'package.json')
+  const project = existsSync(path) ? readPackageManifest(path) : { private: true, type: 'module' }
+  const own = readPackageManifest(join(PACKAGE_ROOT, 'package.json'))
+  const versions = { ...own.dependencies, ...own.devDependencies }
+  const installed = { ...project.dependencies, ...project.devDependencies }
+  const added = [...packages, 'kube-orrery']
+    .filter((name) => !(name in installed))
+    .map((name) => [name, versions[name] ?? `file:${packOrreryInto(folder)}`])
+  const lacksScript = project.scripts?.test?.includes('no test specified') ?? true
+  if (added.length === 0 && !lacksScript) {
+    printLine(`kept    ${path}`)
+    return project
+  }
+  project.devDependencies = { ...project.devDependencies, ...Object.fromEntries(added) }
+  if (lacksScript) project.scripts = { ...project.scripts, test: testScript }
+  const before = existsSync(path) ? readFileSync(path, 'utf8') : undefined
+  // As with npm, the file keeps its indentation.
+  writeUnfilteredFile(path, formatJson(project, before?.match(/^[ \t]+(?=")/m)?.[0]))
+  printLine(`${before === undefined ? 'created' : 'updated'} ${path}`)
+  return project
+}
+
+function readPackageManifest(path: string): PackageManifest {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8'))
+  } catch (error) {
+    throw new InvalidInputError(`${path}: ${getErrorMessage(error)}`)
+  }
+}
+
+/** Builds the package if it runs from a Git clone. The build of `npm start` lacks the type declarations. */
+function buildIfRunFromSource(): void {
+  const script = join(PACKAGE_ROOT, 'cli/dev/build.js')
+  if (!existsSync(script)) return
+  printLine('Building the package with its type declarations. The first time takes up to a minute.')
+  try {
+    execFileSync(process.execPath, [script], { stdio: 'inherit' })
+  } catch {
+    throw new InvalidInputError(
+      `${PACKAGE_ROOT} could not be built. Correct the error above, and run orrery init again.`,
+    )
+  }
+}
+
+/** Packs kube-orrery into the folder and returns the tarball's name. A link would bring a second copy of vitest. */
+function packOrreryInto(folder: string): string {
+  buildIfRunFromSource()
+  return withTemporaryFolder((staging) => {
+    // The scripts are removed: npm runs `prepare` even with --ignore-scripts, which fails in an installed package.
+    const { scripts, ...manifest } = readPackageManifest(join(PACKAGE_ROOT, 'package.json'))
+    const included = (manifest.files ?? []).filter((file) => !file.startsWith('!'))
+    for (const file of included) cpSync(join(PACKAGE_ROOT, file), join(staging, file), { recursive: true })
+    writeUnfilteredFile(join(staging, 'package.json'), formatJson(manifest))
+    const env = { ...process.env, npm_config_pack_destination: staging }
+    const tarball = execSync('npm pack --silent', { cwd: staging, env, encoding: 'utf8' }).trim()
+    writeUnfilteredFile(join(folder, tarball), readFileSync(join(staging, tarball)))
+    return tarball
+  })
+}

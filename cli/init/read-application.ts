@@ -1,0 +1,116 @@
+/** Reads the manifests that `orrery init` was given, in the way in which the generated tests will read them. */
+
+import { existsSync, realpathSync } from 'node:fs'
+import { join, relative, resolve, sep } from 'node:path'
+import type { ApiProfile } from '#api/schema/schema'
+import { listUnrenderedApplications } from '#manifests/applications'
+import type { LocatedManifest } from '#manifests/problems'
+import { InvalidInputError } from '../common/errors.ts'
+import { collectInputFiles } from '../common/input-files.ts'
+import type { HelmOptions } from '../helm/render.ts'
+import { type ConfigFile, getConfiguredProfile } from '../input/config.ts'
+import { loadNamedOrConfiguredManifests } from '../input/configured-manifests.ts'
+import { canBeReadAgain, isStandardInput } from '../input/manifests.ts'
+import type { ConfigContent } from './config-file.ts'
+import { listStandIns, withStandIns } from './pipeline-variables.ts'
+import { hideSecretValues } from './secret-values.ts'
+import type { AppLoading } from './test-files.ts'
+
+export const CONFIG_FILE = 'orrery.config.yaml'
+
+export interface ManifestFlags extends HelmOptions {
+  readonly manifests?: readonly string[] | undefined
+}
+
+export interface Application extends AppLoading {
+  /** The keys of the config file that lead to the manifests. */
+  readonly settings: ConfigContent['application']
+  readonly manifests: readonly LocatedManifest[]
+  readonly profile: ApiProfile
+  /** The keys of `--set` whose values `settings` does not have. */
+  readonly hiddenKeys: readonly string[]
+  /** The files and folders that were read. */
+  readonly inputs: readonly string[]
+}
+
+/**
+ * @param existing The project's config file. Flags take precedence over its keys.
+ * @throws {InvalidInputError} When the manifests are invalid, a config file could not name them, or a Flux or Argo CD
+ *   application among them was not rendered.
+ */
+export function readApplication(folder: string, flags: ManifestFlags, existing: ConfigFile | undefined): Application {
+  const { provided, ...written } = existing?.application ?? {}
+  const given = { ...written, ...toSettings(folder, flags) }
+  const { allowRemote, enableHelm, apiVersions } = flags
+  const loadOptions = { allowRemote, enableHelm, apiVersions }
+  const profile = getConfiguredProfile(existing?.values)
+  const read = (settings: ConfigContent['application']) => {
+    const application = { ...settings, provided }
+    const loadedConfig = {
+      file: join(folder, CONFIG_FILE),
+      values: {},
+      ...existing,
+      application,
+      workingDirectory: folder,
+    }
+    const readFlags = { ...loadOptions, loadedConfig, needsWholeChart: true }
+    return loadNamedOrConfiguredManifests(new Map(), profile, readFlags).manifests
+  }
+
+  const render = (set: readonly string[]) => read({ ...given, set }).map(({ object }) => object)
+  const safe = flags.set && hideSecretValues(flags.set, render)
+  const settings = safe ? { ...given, set: safe.set } : given
+  const inputs = new Set<string>()
+  const manifests = collectInputFiles(
+    (path) => inputs.add(resolve(path)),
+    () => read(settings),
+  )
+  requireRendered(manifests)
+  const standIns = listStandIns(manifests)
+  return {
+    settings,
+    manifests: withStandIns(manifests, standIns),
+    profile,
+    hiddenKeys: safe?.hiddenKeys ?? [],
+    inputs: [...inputs],
+    loadOptions,
+    standIns,
+  }
+}
+
+/** Returns a path as the project's files write it. */
+const toProjectPath = (folder: string, path: string): string =>
+  relative(realpathSync(folder), resolve(path)).replaceAll(sep, '/') || '.'
+
+function toSettings(folder: string, flags: ManifestFlags): ConfigContent['application'] {
+  const { manifests, namespace, values, release, chartCache } = flags
+  for (const path of [...(manifests ?? []), ...(values ?? [])]) requireLastingPath(path)
+  const toPath = (path: string) => toProjectPath(folder, path)
+  return {
+    ...(manifests && { manifests: manifests.map(toPath) }),
+    ...(namespace && { namespace }),
+    ...(values && { values: values.map(toPath) }),
+    ...(release && { release }),
+    ...(chartCache && { chartCache: toPath(chartCache) }),
+  }
+}
+
+function requireLastingPath(path: string): void {
+  if (!isStandardInput(path) && !existsSync(path)) throw new InvalidInputError(`${path}: no such file or folder`)
+  if (!canBeReadAgain(path))
+    throw new InvalidInputError(`${path}: the tests could not read this input again. Save it to a file, and name that.`)
+}
+
+function requireRendered(manifests: readonly LocatedManifest[]): void {
+  const lines = listUnrenderedApplications(manifests).map(
+    ({ object, reason }) => `${object} was not rendered: ${reason}`,
+  )
+  if (lines.length === 0) return
+  throw new InvalidInputError(
+    [
+      ...lines,
+      'Tests would miss the objects that Flux or Argo CD installs.',
+      'Supply the file or the flag that is named above, or pass only the manifests of your own application to --manifests.',
+    ].join('\n'),
+  )
+}

@@ -1,0 +1,139 @@
+/**
+ * Lists what an application expects from its platform, in the form of the cluster option `provided`.
+ *
+ * A pod that reads the key `url` of the Secret `ledger-database`, which no manifest defines, gives the entry
+ * `books/secret/ledger-database: [url]`. If a manifest defines the Secret `ledger-databse`, then the entry is marked as
+ * a probable mistake, because declaring it would hide a typo.
+ */
+
+import { distance } from 'fastest-levenshtein'
+import { groupBy } from '#actor-model/base/collections'
+import type { ApiObject } from '#protocol/objects'
+import { findGeneratedSecret } from './generated-secrets.ts'
+import { listInstalledManifests } from './hooks.ts'
+import { getKeys, type MissingObject, toMissingObjects } from './placeholders.ts'
+import type { LocatedManifest } from './problems.ts'
+import { formatObjectProblem, getManifestId } from './source-position.ts'
+import { formatTarget, type UnmetReference } from './unmet-references.ts'
+
+/** Two names that differ by at most this many inserted, deleted or replaced characters are probably meant as one. */
+const MAX_TYPO_EDITS = 2
+/** The hash that kustomize appends to the name of a generated ConfigMap or Secret. */
+const KUSTOMIZE_HASH = /-[bcdfghkmt2456789]{10}$/
+
+export interface PlatformObject extends MissingObject {
+  /** The object's name under `provided`, such as `books/secret/ledger-database`. */
+  readonly name: string
+  readonly keys: readonly string[]
+  /** If the reference is probably a mistake, the name of the object that it may have meant, in the same form. */
+  readonly similarName: string | undefined
+}
+
+/** An object that a reference may have meant. */
+interface Candidate {
+  readonly kind: string
+  readonly namespace: string | undefined
+  readonly name: string
+  /** The name of the custom resource that generates this Secret. */
+  readonly generatorName?: string
+}
+
+/**
+ * Gives each missing object its entry for `provided`.
+ *
+ * @param missing The objects that the manifests need and lack.
+ * @param declared The objects that `provided` already lists. A missing name that resembles one of them is a probable mistake.
+ */
+export function listPlatformObjects(
+  missing: readonly MissingObject[],
+  manifests: readonly LocatedManifest[],
+  declared: readonly ApiObject[] = [],
+): PlatformObject[] {
+  const defined = listInstalledManifests(manifests).map(({ object }) => object)
+  const used = missing.map(({ placeholder }) => placeholder.object)
+  const candidates = [...defined, ...declared, ...used].map(toCandidate)
+  return missing.map((each) => {
+    const wanted = toCandidate(each.placeholder.object)
+    const similar = candidates.find((candidate) => mayBeMeant(candidate, wanted))
+    const keys = getKeys(each.placeholder.object)
+    return { ...each, name: formatName(wanted), keys, similarName: similar && formatName(similar) }
+  })
+}
+
+/**
+ * Describes each missing object or key in two lines: what needs it, and what to type. Probable mistakes come first.
+ *
+ * @param declared As in `listPlatformObjects`.
+ */
+export function describeUnmetReferences(
+  unmet: readonly UnmetReference[],
+  manifests: readonly LocatedManifest[],
+  declared: readonly ApiObject[] = [],
+): string[] {
+  const lackingKeys = groupBy(
+    unmet.filter(({ key }) => key !== undefined),
+    formatTarget,
+  )
+  const missing = toMissingObjects(unmet.filter(({ key }) => key === undefined))
+  const objects = listPlatformObjects(missing, manifests, declared)
+  return [
+    ...objects.filter(({ similarName }) => similarName !== undefined).flatMap(describeMissingObject),
+    ...lackingKeys.flatMap(([first]) => describeMissingKey(first)),
+    ...objects.filter(({ similarName }) => similarName === undefined).flatMap(describeMissingObject),
+  ]
+}
+
+export function describeMissingObject({
+  placeholder,
+  neededBy,
+  path,
+  name,
+  keys,
+  similarName,
+}: PlatformObject): string[] {
+  const question = similarName === undefined ? '' : `Did you mean ${similarName}? `
+  return [
+    formatObjectProblem(neededBy, `${getManifestId(placeholder)} is missing`, path),
+    `${question}If your cluster has this object, list it under \`provided\`: ${formatEntry(name, keys)}`,
+  ]
+}
+
+/** Returns the key of the object that a reference to a lacking key may have meant. */
+export const findSimilarKey = ({ key = '', knownKeys }: UnmetReference): string | undefined =>
+  knownKeys.find((each) => isNear(each.toLowerCase(), key.toLowerCase()))
+
+function describeMissingKey(reference: UnmetReference): string[] {
+  const { id, neededBy, path, key = '', areSubPaths } = reference
+  const similarKey = findSimilarKey(reference)
+  const alternative = areSubPaths ? `. If the subPath is meant to mount an empty directory, add '${key}/' instead.` : ''
+  const question = similarKey === undefined ? '' : `Did you mean ${similarKey}? `
+  return [
+    formatObjectProblem(neededBy, `${id} has no key ${key}`, path),
+    `${question}If it has this key on your cluster, add the key under \`provided\`: ${formatEntry(formatName(reference), [key])}${alternative}`,
+  ]
+}
+
+/** Returns the entry in a form that is valid in YAML and in TypeScript. */
+const formatEntry = (name: string, keys: readonly string[]): string =>
+  `'${name}': [${keys.map((key) => `'${key}'`).join(', ')}]`
+
+/** Whether one name may be a misspelling of the other. */
+export const isNear = (a: string, b: string): boolean => distance(a, b) <= MAX_TYPO_EDITS
+
+function toCandidate(object: ApiObject): Candidate {
+  const { name, namespace } = object.metadata
+  const secret = findGeneratedSecret(object)
+  if (secret === undefined) return { kind: object.kind, namespace, name: name ?? '' }
+  return { kind: 'Secret', namespace, name: secret.name, generatorName: name }
+}
+
+function mayBeMeant(candidate: Candidate, wanted: Candidate): boolean {
+  const isSameScope = candidate.kind === wanted.kind && candidate.namespace === wanted.namespace
+  if (!isSameScope || candidate.name === wanted.name) return false
+  const namesGenerator = candidate.generatorName === wanted.name
+  const lacksHash = candidate.name.replace(KUSTOMIZE_HASH, '') === wanted.name
+  return namesGenerator || lacksHash || isNear(candidate.name, wanted.name)
+}
+
+const formatName = ({ kind, namespace, name }: Candidate): string =>
+  [namespace, kind.toLowerCase(), name].filter(Boolean).join('/')

@@ -1,0 +1,113 @@
+/** The rule for what pods and claims require: Secrets and ConfigMaps with their keys, claims, classes and accounts. */
+import { listObjectReferences, type ManifestReference } from '#manifests/placeholders'
+import { describeUnmetReferences } from '#manifests/platform-objects'
+import { findUnmetReferences, formatTarget, type UnmetReference } from '#manifests/unmet-references'
+import type { ManifestObject } from '#protocol/kubectl'
+import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { isAddon } from '../queries/addons.ts'
+import type { ObjectHistory } from '../queries/object-history.ts'
+import { getId } from '../queries/pod-templates.ts'
+import { findReferenceSource } from '../queries/reference-sources.ts'
+import {
+  formatAlternatives,
+  listNeighbours,
+  listPodTemplates,
+  listVersionsOf,
+  type Reference,
+  type ReferenceRule,
+} from './rule.ts'
+import { listCustomHistory } from './suppliers.ts'
+
+const CLAIMS = 'persistentvolumeclaims'
+
+/** Of all resources, the check of references needs the names of only these two. */
+const toManifest = (object: ApiObject): ManifestObject => ({
+  resource: { PersistentVolumeClaim: CLAIMS, PersistentVolume: 'persistentvolumes' }[object.kind] ?? '',
+  object,
+})
+
+/** The kubelet does not require the key of a `subPath`, for which there is another rule. */
+const listRequirements = (object: ApiObject): ManifestReference[] =>
+  listObjectReferences(toManifest(object))
+    .filter(({ kind }) => kind !== 'Namespace')
+    .map((reference) => (reference.areSubPaths ? { ...reference, keys: [] } : reference))
+
+function listReferencesOf(workloads: readonly ApiObject[], claims: readonly ApiObject[]): ManifestReference[] {
+  const ofWorkloads = workloads.flatMap(listRequirements)
+  // A claim that was made from a template would repeat the template's reference.
+  const ids = new Set(ofWorkloads.map(({ id }) => id))
+  return [...ofWorkloads, ...claims.flatMap(listRequirements).filter(({ id }) => !ids.has(id))]
+}
+
+function findNeverMet(history: ObjectHistory, references: readonly ManifestReference[]): UnmetReference[] {
+  if (references.length === 0) return []
+  const suppliers = [
+    ...listCustomHistory(history),
+    ...history.list('persistentvolumes'),
+    ...history.list('statefulsets.apps'),
+  ]
+  return findUnmetReferences(references, suppliers.map(toManifest), ({ resource, namespace, name }) =>
+    listVersionsOf(history, resource, toNamespacedKey(namespace, name)),
+  )
+}
+
+/** Returns the reference to the object, and one to each key. */
+function resolve(history: ObjectHistory, reference: ManifestReference, unmet: readonly UnmetReference[]): Reference[] {
+  const { neededBy, id, kind, resource, name, namespace, keys } = reference
+  const from = neededBy.object
+  const objectName = toNamespacedKey(namespace, name)
+  const claim = `needs the ${kind} ${objectName}`
+  const problems = unmet.filter((each) => each.id === id)
+  if (problems.some(({ key }) => key === undefined)) {
+    const candidates = listNeighbours(history.list(resource), name, namespace).map(objectKey)
+    return [
+      { from, claim, target: id, problem: `it never existed ${formatAlternatives('others', objectName, candidates)}` },
+    ]
+  }
+  const ofKeys = keys.map((key) => {
+    const knownKeys = problems.find((each) => each.key === key)?.knownKeys
+    const problem = knownKeys && `it never had that key ${formatAlternatives('keys', key, knownKeys)}`
+    return {
+      from,
+      claim: `needs the key ${key} of the ${kind} ${objectName}`,
+      target: formatTarget({ id, key }),
+      problem,
+    }
+  })
+  return [{ from, claim, problem: undefined }, ...ofKeys]
+}
+
+export const requiredObject: ReferenceRule = {
+  resolve(history) {
+    const workloads = listPodTemplates(history)
+      .map(({ workload }) => workload)
+      .filter((workload) => !isAddon(workload))
+    const references = listReferencesOf(workloads, history.list(CLAIMS))
+    const unmet = findNeverMet(history, references)
+    return references.flatMap((reference) => resolve(history, reference, unmet))
+  },
+  fix: 'Correct the name, or add what is missing to your manifests. If your cluster has it, list it under the option `provided`.',
+}
+
+/**
+ * Describes the objects and keys that these workloads or their claims need, and that have never existed.
+ *
+ * @returns The lines, and what they describe, as `formatTarget` names it.
+ */
+export function describeNeverMet(
+  system: ActorSystem,
+  history: ObjectHistory,
+  workloads: readonly ApiObject[],
+): { lines: string[]; targets: string[] } {
+  const used = new Set(workloads.flatMap(listRequirements).map(({ id }) => id))
+  const claims = history.list(CLAIMS).filter((claim) => used.has(getId(claim)))
+  const unmet = findNeverMet(history, listReferencesOf(workloads, claims))
+  const resources = [...new Set(unmet.map(({ resource }) => resource))]
+  const candidates = [...resources.flatMap(history.list), ...listCustomHistory(history)]
+  const located = unmet.map((reference) => {
+    const source = findReferenceSource(system, getId(reference.neededBy.object), formatTarget(reference))
+    return { ...reference, neededBy: { ...reference.neededBy, ...(source && { source }) } }
+  })
+  return { lines: describeUnmetReferences(located, candidates.map(toManifest)), targets: unmet.map(formatTarget) }
+}

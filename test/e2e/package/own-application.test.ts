@@ -1,0 +1,40 @@
+/** Runs `orrery init --manifests` from the packed package, and then the tools of the project that it creates. */
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { expect, test } from 'vitest'
+import { writeGeneratedVariants } from '#test/support/generated-tests'
+import { extractExamples } from '#test/support/guides'
+import { installPackage, NATIVE_COMPILER, runCommand } from '#test/support/installed-package'
+
+const { project, executable } = await installPackage()
+const folder = join(project, 'own/tests')
+const manifest = join(project, 'own/shop/ledger.yaml')
+const runNode = (...args: string[]) => runCommand(process.execPath, args, folder)
+
+extractExamples('docs/guides/your-application.md', join(project, 'own/shop'))
+mkdirSync(folder)
+// With this dependency, `init` does not pack the package again.
+writeFileSync(join(folder, 'package.json'), '{ "type": "module", "devDependencies": { "kube-orrery": "*" } }')
+runNode(executable, 'init', '--manifests', manifest)
+
+test('the tests pass with no edit, and fail once the Secret is misspelt', () => {
+  const runTests = (...args: string[]) => runNode(join(project, 'node_modules/vitest/vitest.mjs'), 'run', ...args)
+  expect(runTests('--maxWorkers=1')).toMatch(/Test Files.*2 passed/)
+  runNode(resolve('node_modules/tsx/dist/cli.mjs'), 'draw.ts')
+  expect(readFileSync(join(folder, 'rollout.svg'), 'utf8')).toContain('ledger')
+
+  writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('ledger-database', 'ledger-databse'))
+  expect(() => runTests('app.test.ts', '-t', 'starts')).toThrow(/ledger-databse/)
+})
+
+test('every variant of the generated code compiles, and is formatted', ({ onTestFinished }) => {
+  const variants = join(folder, 'variants')
+  mkdirSync(variants)
+  onTestFinished(() => rmSync(variants, { recursive: true }))
+  writeGeneratedVariants(variants)
+  writeFileSync(join(folder, 'all.json'), '{ "extends": "./tsconfig.json", "include": ["**/*.ts", "*.mts"] }')
+  runNode(NATIVE_COMPILER, '-p', 'all.json', '--noUnusedLocals', '--noUnusedParameters')
+  cpSync('biome.json', join(folder, 'biome.json'))
+  // Biome also fails if it finds no file.
+  runNode(resolve('node_modules/@biomejs/biome/bin/biome'), 'check')
+})

@@ -1,0 +1,278 @@
+/** What `orrery init --manifests` writes and says. The verdicts of its tests are in verdicts.test.ts. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { initCommand } from '#cli/commands/init'
+import { runCommand } from '#cli/commands/run'
+import { createApp, createIngress, createObject, createService, readSecret } from '#test/support/applications'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { extractExamples } from '#test/support/guides'
+import { useHelm, writeChartOf } from '#test/support/helm'
+import { createGate, createRights, createWriterJob, toHooks } from '#test/support/secret-writers'
+import { Project } from './project.ts'
+
+const directory = createTempDirectory()
+const CONFIG = 'orrery.config.yaml'
+const APP = createApp({ container: readSecret('login') })
+const readProvided = (project: Project) => parse(project.read(CONFIG)).provided
+
+test("the guide shows the files that init writes for the guide's manifests", async () => {
+  const { folder, read, init } = new Project(directory)
+  const guide = join(dirname(folder), 'guide')
+  extractExamples('docs/guides/your-application.md', guide)
+  writeFileSync(join(folder, 'ledger.yaml'), readFileSync(join(guide, 'ledger.yaml')))
+  await init('--manifests', join(folder, 'ledger.yaml'))
+  for (const name of [CONFIG, 'app.test.ts'])
+    expect(read(name)).toContain(readFileSync(join(guide, name), 'utf8').replace(/.*\n/, ''))
+})
+
+test('in the folder of the manifests, orrery run passes after init', async () => {
+  const project = new Project(directory, [APP])
+  const folder = dirname(project.manifests)
+  writeFileSync(join(folder, 'package.json'), project.read('package.json'))
+  expect((await runCliCommand(initCommand(), folder)).out).toMatch(/No example was added[^]*init \S+ --manifests PATH/)
+  await runCliCommand(initCommand(), folder, '--manifests', project.manifests)
+  const { code, out } = await runCliCommand(runCommand(), '--config', join(folder, CONFIG), '--look-ahead=0')
+  expect([code, out]).toEqual([0, expect.stringContaining('PASS')])
+})
+
+const EXTERNAL_SECRET = createObject('external-secrets.io/v1', 'ExternalSecret', 'login', {
+  spec: { target: { name: 'credentials' }, data: [{ secretKey: 'url' }] },
+})
+const HOOK_WITHOUT_ACCOUNT = [...createRights(), ...toHooks([createWriterJob()]), createApp({ namespace: 'default' })]
+
+test.each([
+  [
+    'the name of an ExternalSecret',
+    [APP, EXTERNAL_SECRET],
+    'shop/secret/login: [url] # for Deployment web, which may mean shop/secret/credentials',
+  ],
+  ['a misspelt name', [APP, createObject('v1', 'Secret', 'logon')], 'which may mean shop/secret/logon'],
+  ['a key that its Secret lacks', [APP, createObject('v1', 'Secret', 'login')], 'Deployment web also reads url'],
+  [
+    'an object that a hook needs too early',
+    HOOK_WITHOUT_ACCOUNT,
+    'default/serviceaccount/certs: [] # the hook Job certs',
+  ],
+])('%s is only offered in a comment, and fails the tests', async (_, objects, line) => {
+  const project = new Project(directory, objects)
+  expect((await project.initFromManifests()).out).toContain(line)
+  expect(project.read(CONFIG)).toContain(line)
+  expect(Object.keys(readProvided(project))).toEqual([expect.stringMatching(/^namespace\//)])
+  expect(Object.values(await project.runTests(/starts/))).toEqual([expect.stringContaining('FAIL')])
+})
+
+const SETTINGS = createObject('v1', 'ConfigMap', 'settings', { data: { 'app.yaml': '' } })
+const mountSetting = (subPath: string, container: object = {}) =>
+  createApp({
+    pod: { volumes: [{ name: 'settings', configMap: { name: 'settings' } }] },
+    container: { volumeMounts: [{ name: 'settings', mountPath: '/etc/setting', subPath }], ...container },
+  })
+const READS_EXTRA = { env: [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'settings', key: 'extra.yaml' } } }] }
+
+test('a subPath that its ConfigMap lacks is declared, and passes with a warning, but excuses nothing else', async () => {
+  const project = new Project(directory, [SETTINGS, mountSetting('extra.yaml')])
+  await project.initFromManifests()
+  expect(project.read(CONFIG)).toMatch(/\n  shop\/configmap\/settings: \[extra.yaml\/\] # .*mounts an empty directory/)
+  expect((await project.init()).out).toContain('lacks nothing')
+  const run = () => runCliCommand(runCommand(), '--config', join(project.folder, CONFIG), '--look-ahead=0')
+  expect(await run()).toMatchObject({ code: 0, out: expect.stringContaining('broken-reference') })
+
+  for (const app of [mountSetting('extar.yaml'), mountSetting('extra.yaml', READS_EXTRA)]) {
+    project.setManifests([SETTINGS, app])
+    expect(await run()).toMatchObject({ code: 1, out: expect.stringContaining('has no key ext') })
+  }
+})
+
+test.each([
+  ['resembles a key', mountSetting('app.yml')],
+  ['a variable reads too', mountSetting('extra.yaml', READS_EXTRA)],
+])('a lacking subPath that %s is not declared', async (_, app) => {
+  const project = new Project(directory, [SETTINGS, app])
+  expect((await project.initFromManifests()).out).toContain('probably mistakes')
+  expect(readProvided(project)).toEqual({ 'namespace/shop': [] })
+})
+
+test.each([
+  ['a rejected object', [createApp({ spec: { replicas: 1, minReadySeconds: -1 } })], 'rejects Deployment/shop/web.'],
+  ['a pod that cannot start', [createApp({ container: { image: 'a.invalid/web' } })], 'does not become ready'],
+  ['no Service', [createApp()], 'send no requests, because no Service selects its pods.'],
+  ['a headless Service', [createApp(), createService('web', { clusterIP: 'None' })], 'its Services are headless'],
+  ['a database', [createApp({ container: { image: 'redis' } }), createService()], 'because it is a data store'],
+])('init explains %s', async (_, objects, message) => {
+  expect((await new Project(directory, objects).initFromManifests()).out).toContain(message)
+})
+
+test.each([
+  ['Deployment', true],
+  ['DaemonSet', false],
+])('the project for a %s has draw.ts, and tsx to run it: %s', async (kind, isDrawn) => {
+  const project = new Project(directory, [createApp({ kind })])
+  await project.initFromManifests()
+  const { devDependencies } = JSON.parse(project.read('package.json'))
+  expect([project.has('draw.ts'), /^\d/.test(devDependencies.tsx)]).toEqual([isDrawn, isDrawn])
+})
+
+test('a folder around the project is accepted only if the tests can load it', async ({ onTestFinished }) => {
+  const project = new Project(directory, [createApp({ kind: 'DaemonSet' })])
+  const [root, before] = [dirname(project.folder), process.cwd()]
+  process.chdir(root)
+  onTestFinished(() => process.chdir(before))
+  expect((await project.init('--manifests', '.')).err).toContain('.. is refused')
+  expect(readdirSync(project.folder)).toEqual(['package.json'])
+
+  mkdirSync(join(root, '.git'))
+  await project.init('--manifests', '.')
+  process.chdir(project.folder)
+  expect(await project.runTests()).toEqual({ 'the application starts': 'passed' })
+})
+
+test('an image pull Secret is provided', async () => {
+  const account = createObject('v1', 'ServiceAccount', 'web', { imagePullSecrets: [{ name: 'registry' }] })
+  const project = new Project(directory, [APP, account])
+  await project.initFromManifests()
+  expect(readProvided(project)).toHaveProperty(['shop/secret/registry'], [])
+})
+
+test('a Secret that a Job creates is not provided', async () => {
+  const project = new Project(directory, [...createRights(), createWriterJob(), createGate()])
+  await project.initFromManifests()
+  expect(readProvided(project)).toEqual({})
+})
+
+test('a second run changes no file, and prints the lines that the config file lacks', async () => {
+  const project = new Project(directory, [APP])
+  await project.initFromManifests()
+  const readAll = () => readdirSync(project.folder).map(project.read)
+  const before = readAll()
+  expect((await project.init()).out).toContain('lacks nothing')
+
+  const worker = createApp({
+    name: 'worker',
+    pod: { serviceAccountName: 'worker' },
+    container: readSecret('login', 'user'),
+  })
+  project.setManifests([APP, worker, createApp({ name: 'typo', container: readSecret('logni') })])
+  for (const { out } of [await project.init(), await project.initFromManifests()]) {
+    expect(out).toContain(
+      'provided:\n  shop/serviceaccount/worker: [] # for Deployment worker\n  shop/secret/login: [url, user] # Deployment worker also reads user\n',
+    )
+    expect(out).toMatch(/probably mistakes.*\n.*logni.*may mean shop\/secret\/login/)
+  }
+  expect(readAll()).toEqual(before)
+})
+
+const ROLLOUT = { ...createApp(), apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' }
+const JOB_POD = { restartPolicy: 'Never', containers: [{ name: 'report', image: 'acme/report:1' }] }
+const CRON_JOB = createObject('batch/v1', 'CronJob', 'report', {
+  spec: { schedule: '@daily', jobTemplate: { spec: { template: { spec: JOB_POD } } } },
+})
+
+test.each([
+  ['an Argo Rollout', [ROLLOUT, createService()], /No test was written[^]*Rollout web is not tested/],
+  ['only a CronJob', [CRON_JOB], /No test was written/],
+  ['no replicas', [createApp({ spec: { replicas: 0 } })], /No test was written/],
+])('with %s, there is nothing to test', async (_, objects, message) => {
+  const project = new Project(directory, objects)
+  expect((await project.initFromManifests()).out).toMatch(message)
+  expect(readdirSync(project.folder).filter((name) => name.includes('.test.'))).toEqual([])
+  expect(readProvided(project)).toEqual({ 'namespace/shop': [] })
+})
+
+const APPLICATION_SET = createObject('argoproj.io/v1alpha1', 'ApplicationSet', 'all', { spec: {} })
+
+test.each([
+  ['several namespaces', [APP, createApp({ namespace: 'bank' })], [], '--workload bank/deployment/web'],
+  ['an application that is not rendered', [APP, APPLICATION_SET], [], 'ApplicationSet/shop/all was not rendered'],
+  ['a variable in a number', [createApp({ spec: { replicas: '${COUNT}' } })], [], 'substitute it first'],
+  ['a removed API version', [createObject('batch/v1beta1', 'CronJob', 'a')], [], 'Kubernetes 1.25 removed'],
+  ['standard input', [APP], ['--manifests', '-'], 'could not read this input again'],
+  ['a missing path', [APP], ['--manifests', 'absent'], 'absent: no such file or folder'],
+  ['--assume-missing', [APP], ['--assume-missing'], 'is not needed'],
+  ['a name that a config file cannot hold', [createApp({ container: readSecret('a/b') })], [], 'shop/secret/a/b'],
+])('init stops at %s, and writes nothing', async (_, objects, flags, message) => {
+  const project = new Project(directory, objects)
+  const { code, err } = await project.initFromManifests(...flags)
+  expect([code, err]).toEqual([2, expect.stringContaining(message)])
+  if (!flags.includes('--assume-missing')) expect(err).toContain('No file was written')
+  expect(readdirSync(project.folder)).toEqual(['package.json'])
+})
+
+test('a flag for manifests needs --manifests', async () => {
+  expect((await new Project(directory).init('--namespace=shop')).err).toContain('--namespace needs --manifests')
+})
+
+test("a chart's flags go into the config file, but no value of a Secret goes into any file", async (context) => {
+  useHelm(context, 4)
+  const secret = createObject('v1', 'Secret', 'login', { stringData: { url: 'postgres://{{ .Values.db }}' } })
+  const app = createApp({ container: { ...readSecret('login'), image: 'acme/web:{{ .Values.tag }}' } })
+  const chart = writeChartOf(directory, [secret, app])
+  writeFileSync(join(chart, 'prod.yaml'), 'tag: old')
+  const project = new Project(directory)
+  const flags = ['-f', join(chart, 'prod.yaml'), '--set=db=ann:hunter2,tag=2', '-n', 'shop', '--release=web']
+  const { out } = await project.init('--manifests', chart, ...flags)
+  expect(out).toContain('--set db reaches a Secret')
+  expect(parse(project.read(CONFIG))).toMatchObject({
+    set: ['db=placeholder', 'tag=2'],
+    namespace: 'shop',
+    release: 'web',
+  })
+  expect(out + readdirSync(project.folder).map(project.read).join()).not.toContain('hunter2')
+  expect(await project.runTests(/starts/)).toEqual({ 'the application starts': 'passed' })
+})
+
+test('watch mode watches the folder of manifests that lie outside the project', async () => {
+  const project = new Project(directory, [createApp({ kind: 'DaemonSet' })])
+  await project.initFromManifests()
+  expect(project.read('vitest.config.mts')).toContain("const manifestFolders = ['../k8s']")
+})
+
+test('with only a DaemonSet, the start is tested, and an operated database is declared', async () => {
+  const database = createObject('postgresql.cnpg.io/v1', 'Cluster', 'db', { spec: { instances: 2 } })
+  const project = new Project(directory, [createApp({ kind: 'DaemonSet' }), database])
+  expect((await project.initFromManifests()).out).toMatch(/Only the start[^]*Cluster db is not tested/)
+  expect(readProvided(project)).toHaveProperty(['shop/cluster/db'], [])
+  expect(await project.runTests()).toEqual({ 'the application starts': 'passed' })
+})
+
+test.each(['Deployment', 'DaemonSet'])('init says why a %s with nodeName cannot start', async (kind) => {
+  const project = new Project(directory, [createApp({ kind, pod: { nodeName: 'big' } })])
+  expect((await project.initFromManifests()).out).toContain('they have nodeName big')
+})
+
+test('init says that it does not test a route whose controller the manifests bring', async () => {
+  const ownClass = createObject('networking.k8s.io/v1', 'IngressClass', 'own', { spec: { controller: 'acme.io/own' } })
+  const project = new Project(directory, [createApp(), createService(), createIngress(), ownClass])
+  expect((await project.initFromManifests()).out).toContain('The route http://shop.example.com/ is not tested')
+})
+
+test('init stops if another file has the name of a test, and writes nothing', async () => {
+  const project = new Project(directory, [APP])
+  writeFileSync(join(project.folder, 'app.test.ts'), '// A test of the server.')
+  const { code, err } = await project.initFromManifests()
+  expect([code, err]).toEqual([2, expect.stringMatching(/would have to overwrite \S+app.test.ts/)])
+  expect(readdirSync(project.folder)).toEqual(['app.test.ts', 'package.json'])
+})
+
+test('package.json keeps its indentation, and is not written if it lacks nothing', async () => {
+  const project = new Project(directory, [createApp({ kind: 'DaemonSet' })])
+  const path = join(project.folder, 'package.json')
+  writeFileSync(path, JSON.stringify(JSON.parse(project.read('package.json')), undefined, '\t'))
+  await project.initFromManifests()
+  expect(project.read('package.json')).toContain('\n\t\t"vitest"')
+  const oneLine = JSON.stringify(JSON.parse(project.read('package.json')))
+  writeFileSync(path, oneLine)
+  expect((await project.init()).out).toContain('No test was written, because app.test.ts exists')
+  expect(project.read('package.json')).toBe(oneLine)
+})
+
+test('a values file that a config file may not name is refused, with advice that fits init', async (context) => {
+  useHelm(context, 4)
+  const project = new Project(directory)
+  writeFileSync(project.manifests, 'tag: 2')
+  const chart = writeChartOf(directory, [APP])
+  mkdirSync(join(chart, '.git'))
+  const { err } = await project.init('--manifests', chart, '--values', project.manifests)
+  expect(err).toContain('Move the file to either place. Commands other than init')
+})

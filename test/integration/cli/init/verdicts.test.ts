@@ -1,0 +1,311 @@
+/** The tests that `orrery init --manifests` writes pass what manifests plainly accept, and fail what they miss. */
+import { expect, test } from 'vitest'
+import {
+  createApp,
+  createAutoscaler,
+  createClaim,
+  createGateway,
+  createHttpRoute,
+  createIngress,
+  createObject,
+  createService,
+  keepApart,
+  readSecret,
+  requireNode,
+  spreadOver,
+  toBackend,
+  toRule,
+  WITH_CLAIM,
+} from '#test/support/applications'
+import { createTempDirectory } from '#test/support/cli'
+import { soakRows } from '#test/support/soak'
+import { Project } from './project.ts'
+
+const directory = createTempDirectory()
+const HOSTNAME = 'kubernetes.io/hostname'
+const ZONE = 'topology.kubernetes.io/zone'
+const ROUTED = [createService(), createIngress()]
+const RECREATE = { strategy: { type: 'Recreate' } }
+const NO_HOOK = { lifecycle: undefined }
+const CLAIM_TEMPLATES = {
+  volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: Reflect.get(createClaim(), 'spec') }],
+}
+const DATABASE = [
+  createApp({
+    kind: 'StatefulSet',
+    name: 'db',
+    spec: { replicas: 1, ...CLAIM_TEMPLATES },
+    container: {
+      image: 'postgres:17',
+      ports: [{ containerPort: 5432 }],
+      readinessProbe: { tcpSocket: { port: 5432 } },
+    },
+  }),
+  createService('db', { ports: [{ port: 5432 }] }),
+]
+const WAIT_FOR_DATABASE = {
+  name: 'wait',
+  image: 'busybox',
+  command: ['sh', '-c', 'until nc -z db 5432; do sleep 2; done'],
+}
+const denyAll = (...ingress: object[]) =>
+  createObject('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec: { podSelector: {}, ingress } })
+
+type Row = readonly [title: string, objects: readonly object[], url?: string]
+
+const GREEN: readonly Row[] = [
+  [
+    'a route, a Secret, a node label and an image that a pipeline fills in',
+    [
+      createApp({ pod: { nodeSelector: { team: 'shop' } }, container: { ...readSecret('login'), image: '${IMAGE}' } }),
+      ...ROUTED,
+    ],
+    'http://shop.example.com/',
+  ],
+  [
+    'a StatefulSet with one replica and a claim',
+    [createApp({ kind: 'StatefulSet', spec: { replicas: 1, ...CLAIM_TEMPLATES } }), createService()],
+    'http://web.shop:80/',
+  ],
+  ['a NetworkPolicy that refuses the client', [createApp({ spec: RECREATE }), createService(), denyAll()]],
+  ...soakRows<Row>(
+    ['no Service', [createApp({ spec: { replicas: 1 } })]],
+    ['a StatefulSet without a Service', [createApp({ kind: 'StatefulSet' })]],
+    ['a StatefulSet with a route', [createApp({ kind: 'StatefulSet' }), ...ROUTED], 'http://shop.example.com/'],
+    [
+      'an autoscaler in place of replicas, a sidecar and a digest',
+      [
+        createApp({
+          spec: { replicas: undefined },
+          container: { image: `acme/web@sha256:${'a'.repeat(64)}`, resources: { requests: { cpu: '100m' } } },
+          pod: { initContainers: [{ name: 'proxy', image: 'acme/proxy', restartPolicy: 'Always' }] },
+        }),
+        createAutoscaler(3),
+        ...ROUTED,
+      ],
+      'http://shop.example.com/',
+    ],
+    [
+      'a wildcard host, a pattern and TLS',
+      [
+        createApp(),
+        createService(),
+        createIngress(
+          { rules: [toRule('*.example.com', '/api(/|$)(.*)')], tls: [{ hosts: ['*.example.com'], secretName: 'tls' }] },
+          { 'nginx.ingress.kubernetes.io/rewrite-target': '/$2' },
+        ),
+      ],
+      'https://any.example.com/api',
+    ],
+    [
+      'a pattern that its start does not match',
+      [
+        createApp(),
+        createService(),
+        createIngress(
+          { rules: [toRule('shop.example.com', '/v[0-9]+')] },
+          { 'nginx.ingress.kubernetes.io/use-regex': 'true' },
+        ),
+      ],
+      'http://web.shop:80/',
+    ],
+    [
+      'a default backend',
+      [createApp(), createService(), createIngress({ defaultBackend: toBackend() })],
+      'http://any.example.com/',
+    ],
+    [
+      'a host that a pipeline fills in',
+      [createApp(), createService(), createIngress({ rules: [toRule('shop.${DOMAIN}')] })],
+      'http://shop.domain/',
+    ],
+    [
+      'an ALB on AWS, and a shared file system',
+      [
+        createApp(WITH_CLAIM),
+        createClaim({ accessModes: ['ReadWriteMany'], storageClassName: 'efs-sc' }),
+        createService(),
+        createIngress({ ingressClassName: 'alb', rules: [toRule(undefined, '/*')] }),
+      ],
+      'http://any.example.com/',
+    ],
+    [
+      'a node pool and an instance type on GKE',
+      [
+        createApp({
+          pod: { nodeSelector: { 'cloud.google.com/gke-nodepool': 'web', 'node.kubernetes.io/instance-type': 'n2' } },
+        }),
+        ...ROUTED,
+      ],
+      'http://shop.example.com/',
+    ],
+    [
+      'a Gateway that redirects to HTTPS',
+      [
+        createApp(),
+        createService(),
+        createGateway({ name: 'http', port: 80, protocol: 'HTTP' }, { name: 'https', port: 443, protocol: 'HTTPS' }),
+        createHttpRoute({ parentRefs: [{ name: 'public', sectionName: 'https' }] }),
+        createHttpRoute(
+          {
+            parentRefs: [{ name: 'public', sectionName: 'http' }],
+            rules: [{ filters: [{ type: 'RequestRedirect', requestRedirect: { scheme: 'https' } }] }],
+          },
+          'redirect',
+        ),
+      ],
+      'https://shop.example.com/',
+    ],
+    ['a Gateway of the platform', [createApp(), createService(), createHttpRoute()], 'https://shop.example.com/'],
+    [
+      'a path that nginx does not have',
+      [
+        createApp({
+          container: {
+            image: 'nginx',
+            ports: [{ name: 'http', containerPort: 80 }],
+            readinessProbe: { httpGet: { port: 80 } },
+          },
+        }),
+        createService(),
+        createIngress({ rules: [toRule('shop.example.com', '/app')] }),
+      ],
+      'http://web.shop:80/',
+    ],
+    [
+      'a gRPC port',
+      [createApp(), createService('web', { ports: [{ name: 'grpc', port: 9000, targetPort: 8080 }] })],
+      'tcp://web.shop:9000',
+    ],
+    [
+      'a policy that admits the ingress controller',
+      [createApp(), ...ROUTED, denyAll({ from: [{ namespaceSelector: { matchLabels: { name: 'traefik' } } }] })],
+      'http://shop.example.com/',
+    ],
+    [
+      'a database that the pods wait for',
+      [...DATABASE, createApp({ spec: { replicas: 3 }, pod: { initContainers: [WAIT_FOR_DATABASE] } }), ...ROUTED],
+      'http://shop.example.com/',
+    ],
+    ['only a database', DATABASE],
+    [
+      'a CloudNativePG Cluster and its Secret',
+      [
+        createApp({ container: readSecret('db-app', 'uri') }),
+        createObject('postgresql.cnpg.io/v1', 'Cluster', 'db', { spec: { instances: 2 } }),
+      ],
+    ],
+    [
+      'GPUs and large requests beside a DaemonSet',
+      [
+        createApp({ container: { resources: { limits: { 'nvidia.com/gpu': 2, cpu: 16, memory: '64Gi' } } } }),
+        createApp({ kind: 'DaemonSet', name: 'agent', container: { resources: { requests: { cpu: '3' } } } }),
+      ],
+    ],
+    ['a required anti-affinity with a surge', [createApp({ spec: { replicas: 3 }, pod: keepApart(HOSTNAME) })]],
+    ['a strict spread over nodes', [createApp({ spec: { replicas: 3 }, pod: spreadOver(HOSTNAME) })]],
+    ['a strict spread over zones', [createApp({ spec: { replicas: 3 }, pod: spreadOver(ZONE) })]],
+    ['a strict spread over a label of its own', [createApp({ pod: spreadOver('karpenter.sh/capacity-type') })]],
+    ['a role in a node affinity', [createApp({ pod: requireNode('node-role.kubernetes.io/worker', 'Exists') })]],
+    [
+      'a named zone and arm64',
+      [createApp({ pod: { nodeSelector: { [ZONE]: 'us-east-1a', 'kubernetes.io/arch': 'arm64' } } })],
+    ],
+    [
+      'pods that are pinned to a host',
+      [createApp({ pod: { nodeSelector: { [HOSTNAME]: 'big' } } }), ...ROUTED],
+      'http://shop.example.com/',
+    ],
+    ['a toleration of everything', [createApp({ pod: { tolerations: [{ operator: 'Exists' }] } })]],
+    [
+      'replicas that share a local-path claim',
+      [createApp(WITH_CLAIM), createClaim({ storageClassName: 'local-path' })],
+    ],
+    [
+      'Recreate with a disk on Azure',
+      [
+        createApp({ ...WITH_CLAIM, spec: { replicas: 1, ...RECREATE } }),
+        createClaim({ storageClassName: 'managed-csi' }),
+        ...ROUTED,
+      ],
+      'http://shop.example.com/',
+    ],
+    ['OnDelete', [createApp({ kind: 'StatefulSet', spec: { updateStrategy: { type: 'OnDelete' } } })]],
+    [
+      'a probe with a long delay',
+      [
+        createApp({
+          spec: { replicas: 3, strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } },
+          container: { readinessProbe: { httpGet: { port: 8080 }, initialDelaySeconds: 280 } },
+        }),
+      ],
+    ],
+    ['only a DaemonSet', [createApp({ kind: 'DaemonSet' })]],
+  ),
+]
+
+test.for(GREEN)('the tests pass for %s', async ([, objects, url]) => {
+  const project = new Project(directory, objects)
+  const { out, err } = await project.initFromManifests()
+  expect(err).toBe('')
+  expect(/send requests to (\S+)/.exec(out)?.[1]).toBe(url)
+  const results = await project.runTests()
+  expect(results['the application starts']).toBe('passed')
+  expect(Object.entries(results).filter(([, result]) => result !== 'passed')).toEqual([])
+})
+
+type RedRow = readonly [title: string, objects: readonly object[], test: RegExp, failure: RegExp]
+
+test.each<RedRow>([
+  [
+    'a rolling update without a preStop hook',
+    [createApp({ container: NO_HOOK }), createService()],
+    /rollout/,
+    /no preStop hook.*Add lifecycle: \{ preStop: \{ sleep: \{ seconds: 5 \} \} \}/,
+  ],
+  [
+    'a route to a port that the Service lacks',
+    [createApp(), createService('web', { ports: [{ name: 'web', port: 80, targetPort: 8080 }] }), createIngress()],
+    /rollout/,
+    /no request fails/,
+  ],
+  [
+    'a misspelt selector',
+    [createApp(), createService('web', { selector: { app: 'wbe' } })],
+    /rollout/,
+    /no request fails/,
+  ],
+  [
+    'a misspelt backend',
+    [createApp(), createService(), createIngress({ rules: [toRule('a.io', '/', toBackend('wbe'))] })],
+    /rollout/,
+    /no request fails.*wbe/,
+  ],
+  ...soakRows<RedRow>(
+    [
+      'one replica without a preStop hook',
+      [createApp({ spec: { replicas: 1 }, container: NO_HOOK }), createService()],
+      /rollout/,
+      /preStop/,
+    ],
+    [
+      'a rolling update of one pod with a disk',
+      [createApp({ ...WITH_CLAIM, spec: { replicas: 1 } }), createClaim({ storageClassName: 'gp3' })],
+      /rollout/,
+      /Multi-Attach/,
+    ],
+    [
+      'a surge that finds no free zone',
+      [createApp({ spec: { replicas: 3 }, pod: keepApart(ZONE) })],
+      /rollout/,
+      /anti-affinity/,
+    ],
+    ['a paused Deployment', [createApp({ spec: { paused: true } })], /starts/, /paused/],
+    ['a misspelt image', [createApp({ container: { image: 'Acme/Web:1' } })], /starts/, /InvalidImageName/],
+  ),
+])('the tests fail for %s', async (_, objects, title, failure) => {
+  const project = new Project(directory, objects)
+  await project.initFromManifests()
+  const [result] = Object.values(await project.runTests(title))
+  expect(result?.replaceAll(/\s+/g, ' ')).toMatch(failure)
+})
