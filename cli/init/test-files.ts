@@ -83,7 +83,7 @@ function formatApp({ loadOptions: { allowRemote, enableHelm, apiVersions }, stan
     '',
     '// Your deployment pipeline seems to fill in these values. The tests use a stand-in for each.',
     'const standIns = new Map<unknown, string>()',
-    ...[...standIns].map((pair) => formatCall('standIns.set', pair.map(quote))),
+    ...[...standIns].map(formatStandIn),
     '',
     'function fillIn(object: object): void {',
     '  for (const [key, value] of Object.entries(object)) {',
@@ -101,6 +101,9 @@ function formatApp({ loadOptions: { allowRemote, enableHelm, apiVersions }, stan
     ...(standIns.size > 0 ? fillIn : []),
   ])
 }
+
+/** Returns the statement of `APP_FILE` that gives a value its stand-in. */
+export const formatStandIn = (pair: readonly [string, string]): string => formatCall('standIns.set', pair.map(quote))
 
 type Timeout = Pick<Expectations, 'timeoutMinutes'>
 

@@ -3,7 +3,7 @@
 import type { RequestResult } from '#machines/container/network/types'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
-import { ManifestRejectedError } from '#runtime/cluster/install/apply-objects'
+import { listRejectedObjects } from '#runtime/cluster/install/refused-manifests'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import type { TestRequest } from './requests.ts'
 import type { TestTarget } from './test-files.ts'
@@ -43,9 +43,9 @@ export function startApplication(options: ClusterOptions, timeoutMinutes: number
     return { cluster }
   } catch (error) {
     if (cluster !== undefined) return { problem: 'The application does not become ready in the simulator.' }
-    if (!(error instanceof ManifestRejectedError))
-      return { problem: 'The application cannot be installed in the simulator.' }
-    return { problem: `The simulated API server rejects ${error.rejections.map(({ object }) => object).join(', ')}.` }
+    const rejected = listRejectedObjects(error)
+    if (rejected.length === 0) return { problem: 'The application cannot be installed in the simulator.' }
+    return { problem: `The simulated API server rejects ${rejected.join(', ')}.` }
   }
 }
 

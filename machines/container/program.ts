@@ -154,7 +154,7 @@ function describeWebServer(
   }
   const webServer = profile.serves === undefined ? findStockServer(launch) : undefined
   if (webServer === undefined) return {}
-  // A `containerPort` opens nothing, and no variable changes the port of these images.
+  // A `containerPort` opens nothing, but another process in the pod may listen on it.
   const hasOnlyDefaultPort = launch.config.origin?.hasCompanion !== true
   return {
     ...(hasOnlyDefaultPort && { behaviour: { ...behaviour, serves: [{ port: webServer.port }] } }),

@@ -87,10 +87,14 @@ const overlaps = (a: string, b: string): boolean => `${a}/`.startsWith(`${b}/`) 
 const listConfigMounts = ({ configPaths }: WebImage, { mounts }: ContainerFileSystem): readonly MountedVolume[] =>
   mounts.filter((mount) => configPaths.some((path) => overlaps(mount.path, path)))
 
+/** With this variable, nginx's entrypoint reads the templates of its configuration from a folder outside `configPaths`. */
+const TEMPLATE_FOLDER_VARIABLE = 'NGINX_ENVSUBST_TEMPLATE_DIR'
+
 /** Returns the container's server, unless it has another image, another command or a mounted configuration. */
 export function findStockServer(launch: ServerLaunch): StockServer | undefined {
   const image = findLaunchedImage(launch)
   if (image === undefined || listConfigMounts(image, launch.files).length > 0) return undefined
+  if (launch.config.envs.some(({ key }) => key === TEMPLATE_FOLDER_VARIABLE)) return undefined
   const name = image.server.kind === 'nginx' ? 'nginx' : 'Apache'
   const version = /:(\d+\.\d+\.\d+)/.exec(launch.config.image)?.[1]
   const signature = version === undefined ? name : `${name}/${version}`

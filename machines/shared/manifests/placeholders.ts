@@ -5,7 +5,14 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import { POD_SPEC_PATHS } from '#api/assumptions/origin'
 import { cleanPath } from '#base/clean-path'
 import type { ManifestObject } from '#protocol/kubectl'
-import type { ApiObject, core, PersistentVolume, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
+import type {
+  ApiObject,
+  core,
+  networking,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  StatefulSet,
+} from '#protocol/objects'
 import { isIssuedForAny, listCertificates, TLS_KEYS } from './certificates.ts'
 import { findGeneratedSecret } from './generated-secrets.ts'
 import { isUpgradeOnlyHook, listInstalledManifests } from './hooks.ts'
@@ -42,6 +49,7 @@ const KINDS = {
     allowVolumeExpansion: true,
   },
   RuntimeClass: { resource: 'runtimeclasses.node.k8s.io', apiVersion: 'node.k8s.io/v1', handler: 'placeholder' },
+  IngressClass: { resource: 'ingressclasses.networking.k8s.io', apiVersion: 'networking.k8s.io/v1' },
   PersistentVolume: { resource: 'persistentvolumes', apiVersion: 'v1' },
   PersistentVolumeClaim: {
     resource: 'persistentvolumeclaims',
@@ -79,8 +87,8 @@ export interface ManifestReference extends Reference {
   readonly namespace: string | undefined
   /**
    * Set if a simulated installation works without the object, as it does without an image pull Secret, a volume
-   * driver's Secret, a Gateway's certificate, and what only a custom resource's pods or the hook of an upgrade need.
-   * Only the option `provided` demands such an object.
+   * driver's Secret, a Gateway's certificate, an IngressClass, and what only a custom resource's pods or the hook of an
+   * upgrade need. Only the option `provided` demands such an object.
    */
   readonly isTolerated?: true
 }
@@ -125,6 +133,12 @@ export function createProvidedPlaceholder(
   const spec = kind === 'PersistentVolume' ? (entry.spec ?? buildVolumeSpec(claim)) : undefined
   return createPlaceholder({ ...entry, kind, spec }, entry.namespace, 'provided')
 }
+
+/**
+ * Whether a placeholder is only a name, and is never created. An IngressClass would have to name its controller, which
+ * is unknown, and which decides how the simulator serves an Ingress.
+ */
+export const isOnlyName = ({ object }: ManifestObject): boolean => object.kind === 'IngressClass'
 
 export const isBuiltInObject = (manifest: ManifestObject): boolean => BUILT_IN_OBJECT.test(getManifestId(manifest))
 
@@ -207,7 +221,7 @@ export function listDefinitions(manifests: readonly LocatedManifest[]): Readonly
   return defined
 }
 
-/** Lists the references of the manifests: those of `listObjectReferences`, and those to certificates and credentials. */
+/** Lists the references of the manifests: those of `listObjectReferences`, and those to certificates, credentials and IngressClasses. */
 export function listReferences(manifests: readonly LocatedManifest[]): ManifestReference[] {
   const sources = [...listInstalledManifests(manifests), ...manifests.filter(isUpgradeOnlyHook)]
   const certificates = sources.flatMap(({ object }) => listCertificates(object))
@@ -220,10 +234,18 @@ export function listReferences(manifests: readonly LocatedManifest[]): ManifestR
       ...listObjectReferences(neededBy),
       ...(object.kind === 'Gateway' ? tls.map(tolerate) : tls),
       ...listCredentials(object).map((use) => tolerate(toSecretReference(use, [], neededBy))),
+      ...listIngressClassReferences(neededBy).map(tolerate),
       ...listCustomPodReferences(neededBy).map(tolerate),
     ]
     return isUpgradeOnlyHook(neededBy) ? references.map(tolerate) : references
   })
+}
+
+/** The older annotation `kubernetes.io/ingress.class` names no object. */
+function listIngressClassReferences(neededBy: LocatedManifest): ManifestReference[] {
+  if (neededBy.resource !== 'ingresses.networking.k8s.io') return []
+  const name = (neededBy.object as Pick<networking.Ingress, 'spec'>).spec?.ingressClassName
+  return referTo('IngressClass', name, 'spec.ingressClassName').map((each) => toObjectReference(each, neededBy))
 }
 
 /** Lists the references of a custom resource that has a pod template where a Deployment has it, such as Argo's Rollout. */

@@ -20,6 +20,8 @@ import { formatTarget, type UnmetReference } from './unmet-references.ts'
 const MAX_TYPO_EDITS = 2
 /** The hash that kustomize appends to the name of a generated ConfigMap or Secret. */
 const KUSTOMIZE_HASH = /-[bcdfghkmt2456789]{10}$/
+/** `internal` and `external` are two edits apart, but a platform often has a class or a certificate for each. */
+const EXTERNAL_WORD = /\bex(?=t\b|ternal\b)/g
 
 export interface PlatformObject extends MissingObject {
   /** The object's name under `provided`, such as `books/secret/ledger-database`. */
@@ -132,7 +134,8 @@ function mayBeMeant(candidate: Candidate, wanted: Candidate): boolean {
   if (!isSameScope || candidate.name === wanted.name) return false
   const namesGenerator = candidate.generatorName === wanted.name
   const lacksHash = candidate.name.replace(KUSTOMIZE_HASH, '') === wanted.name
-  return namesGenerator || lacksHash || isNear(candidate.name, wanted.name)
+  const isCounterpart = candidate.name.replace(EXTERNAL_WORD, 'in') === wanted.name.replace(EXTERNAL_WORD, 'in')
+  return namesGenerator || lacksHash || (isNear(candidate.name, wanted.name) && !isCounterpart)
 }
 
 const formatName = ({ kind, namespace, name }: Candidate): string =>

@@ -168,8 +168,9 @@ export const ingressClass: ReferenceRule = {
       const name = from.spec?.ingressClassName
       if (!name) return []
       const problem = `that IngressClass never existed ${formatAlternatives('classes', name, names)}`
-      return { from, claim: `has the class ${name}`, problem: names.includes(name) ? undefined : problem }
+      const target = `IngressClass/${name}`
+      return { from, claim: `has the class ${name}`, target, problem: names.includes(name) ? undefined : problem }
     })
   },
-  fix: 'Correct the ingressClassName, or add the IngressClass.',
+  fix: 'Correct the ingressClassName, add the IngressClass, or list it under `provided`.',
 }

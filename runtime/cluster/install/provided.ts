@@ -18,6 +18,7 @@ import {
   addKeys,
   createProvidedPlaceholder,
   isBuiltInObject,
+  isOnlyName,
   listReferences,
   PLACEHOLDER_KINDS,
   withPlaceholderClass,
@@ -148,7 +149,9 @@ export function supplyProvidedObjects(
 ): ProvidedObject[] {
   const { reader, system } = cluster
   const declared = resolveProvidedObjects(provided, manifests, reader.profile, getDefaultNamespace(system))
-  const placeholders = declared.flatMap(({ placeholder }) => placeholder ?? []).filter((each) => !isBuiltInObject(each))
+  const placeholders = declared
+    .flatMap(({ placeholder }) => placeholder ?? [])
+    .filter((each) => !isBuiltInObject(each) && !isOnlyName(each))
   const wanted =
     reader.mirror === undefined
       ? withPlaceholderClass(withNamespaces(placeholders, manifests), 'provided')

@@ -12,5 +12,5 @@ export function isManifestRefusal(error: unknown): error is Error {
 }
 
 /** Lists the objects that the API server has rejected, as `Kind/namespace/name`. */
-export const listRejectedObjects = (error: Error): string[] =>
+export const listRejectedObjects = (error: unknown): string[] =>
   error instanceof ManifestRejectedError ? error.rejections.map(({ object }) => object) : []

@@ -4,7 +4,7 @@
  */
 
 import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
-import { findPodSpec, listEntries, listReferences, type ManifestReference } from '#manifests/placeholders'
+import { findPodSpec, isOnlyName, listEntries, listReferences, type ManifestReference } from '#manifests/placeholders'
 import { describeUnmetReferences } from '#manifests/platform-objects'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
@@ -66,7 +66,8 @@ export function listUnmetReferences(
   const listStored = ({ id, resource, name, namespace }: ManifestReference): ApiObject[] => {
     // A real cluster's own objects are taken on trust.
     const own = provided.find((each) => getManifestId(each) === id)
-    const stored = own && reader.mirror !== undefined ? own.object : reader.find(resource, name, namespace)
+    const isTrusted = own !== undefined && (reader.mirror !== undefined || isOnlyName(own))
+    const stored = isTrusted ? own.object : reader.find(resource, name, namespace)
     return stored === undefined ? [] : [stored]
   }
   const volumes = reader.mirror === undefined ? reader.list('persistentvolumes') : []

@@ -27,6 +27,14 @@ const afterInit = (init: string, script: string) =>
     `${sh('busybox', script)}, ${MOUNT}`,
     `restartPolicy: Never, volumes: [{name: v}], initContainers: [{name: i, ${init}, ${MOUNT}}]`,
   )
+const nginxOn8080 = (container = '', spec = '') =>
+  pod(`image: nginx:1-alpine, ${PORT}, ${probe(8080)}, ${container}`, spec)
+const nginxWith = (mount: string, container = '') => `
+{apiVersion: v1, kind: ConfigMap, metadata: {name: v}, data: {a: ''}}
+---${nginxOn8080(`volumeMounts: [{name: v, mountPath: ${mount}}], ${container}`, 'volumes: [{name: v, configMap: {name: v}}]')}`
+const TEMPLATE_FOLDER = 'env: [{name: NGINX_ENVSUBST_TEMPLATE_DIR, value: /own}]'
+const SLEEP_HOOK = 'lifecycle: {postStart: {sleep: {seconds: 1}}}'
+const SIDECAR = 'initContainers: [{name: b, image: redis, restartPolicy: Always}]'
 const service = (port: number) => `
 {apiVersion: v1, kind: Service, metadata: {name: a}, spec: {selector: {app: a}, ports: [{port: ${port}}]}}`
 
@@ -100,31 +108,16 @@ test.each([
   ['a root image', pod('image: nginx', NON_ROOT), 'CreateContainerConfigError', ''],
   ['an annotated root user', pod('image: app', NON_ROOT, 'user: 0'), 'CreateContainerConfigError', ''],
   ['unprivileged nginx', pod(`image: nginxinc/nginx-unprivileged, ${probe(8080)}`, NON_ROOT), 'ready', ''],
-  ['a declared port of a server', pod(`image: redis, ${PORT}, ${probe(8080)}`), 'ready', 'unknown-response'],
-  [
-    'a declared port of plain nginx',
-    pod(`image: nginx:1-alpine, ${PORT}, ${probe(8080)}`),
-    'unready',
-    'web-server-port',
-  ],
-  [
-    'a declared port of nginx with other arguments',
-    pod(`image: nginx, args: [nginx, -c, /own.conf], ${PORT}, ${probe(8080)}`),
-    'ready',
-    'unknown-response',
-  ],
-  [
-    'a declared port of nginx with a postStart hook',
-    pod(`image: nginx, lifecycle: {postStart: {sleep: {seconds: 1}}}, ${PORT}, ${probe(8080)}`),
-    'ready',
-    'unknown-response web-server-port',
-  ],
-  [
-    'a declared port of nginx with a sidecar',
-    pod(`image: nginx, ${PORT}, ${probe(8080)}`, 'initContainers: [{name: b, image: redis, restartPolicy: Always}]'),
-    'ready',
-    'unknown-response web-server-port',
-  ],
+  ['a declared port of a server', pod(`image: redis, ${PORT}, ${probe(8080)}`), 'ready', ''],
+  ['a declared port of plain nginx', nginxOn8080(), 'unready', 'web-server-port'],
+  ['a declared port of nginx with its pages mounted', nginxWith('/usr/share/nginx/html'), 'unready', 'web-server-port'],
+  ['a declared port of nginx with a configuration', nginxWith('/etc/nginx/conf.d'), 'ready', ''],
+  ['a declared port of nginx with one file', nginxWith('/etc/nginx/nginx.conf, subPath: a'), 'ready', ''],
+  ['a declared port of nginx with templates', nginxWith('/etc/nginx/templates'), 'ready', ''],
+  ['a declared port of nginx with templates elsewhere', nginxWith('/own', TEMPLATE_FOLDER), 'ready', ''],
+  ['a declared port of nginx with other arguments', nginxOn8080('args: [nginx, -c, /own.conf]'), 'ready', ''],
+  ['a declared port of nginx with a postStart hook', nginxOn8080(SLEEP_HOOK), 'ready', 'web-server-port'],
+  ['a declared port of nginx with a sidecar', nginxOn8080('', SIDECAR), 'ready', 'web-server-port'],
   ['an undeclared port of a server', pod(`image: nginx, ${probe(8080)}`), 'unready', 'undeclared-port'],
   ['an undeclared probe port', pod(`image: app, ${PORT}, ${probe(8008)}`), 'ready', 'unknown-image undeclared-port'],
   ['no declared ports', pod(`image: team/nginx, ${probe(8008)}`) + service(81), 'ready', 'unknown-image'],

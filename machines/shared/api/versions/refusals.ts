@@ -13,15 +13,15 @@ export function explainRefusal(
   listRefused: (features: Features) => readonly string[],
 ): string | undefined {
   const { release, gates } = features
-  const [accepted] = listRefused(features)
-  if (accepted === undefined) return undefined
+  const [field] = listRefused(features)
+  if (field === undefined) return undefined
   const index = KUBERNETES_VERSIONS.indexOf(release)
   const later = KUBERNETES_VERSIONS.slice(Object.keys(gates).length > 0 ? index : index + 1)
   for (const other of [...later, ...KUBERNETES_VERSIONS.slice(0, index).reverse()]) {
     if (listRefused(resolveFeatures({ kubernetesVersion: other })).length > 0) continue
     return other === release
-      ? `Kubernetes ${other} accepts ${accepted} with its default feature gates`
-      : `Kubernetes ${other} accepts ${accepted}, but the simulated version is ${release}`
+      ? `Kubernetes ${other} accepts ${field} with its default feature gates`
+      : `Kubernetes ${other} accepts ${field}, but the simulated version is ${release}`
   }
   return undefined
 }

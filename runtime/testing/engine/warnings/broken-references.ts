@@ -6,6 +6,7 @@ import { getNotRenderedReason } from '#manifests/applications'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createObjectHistory, type ObjectHistory } from '#runtime/cluster-state/queries/object-history'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
+import { isProvided } from '#runtime/cluster-state/queries/provided-objects'
 import { findReferenceSource } from '#runtime/cluster-state/queries/reference-sources'
 import { PLATFORM_RULES, type ReferenceResult, resolveReferences } from '#runtime/cluster-state/references/index'
 import { listCustomHistory } from '#runtime/cluster-state/references/suppliers'
@@ -29,8 +30,11 @@ function requireReferences(run: RunContext): void {
   for (const warning of listUnrenderedWarnings(history)) diagnostics.warn(warning)
   if (!run.isWarningOn('broken-reference')) return
   for (const reference of omitDumped(cluster, resolveReferences(history, cluster.options))) {
-    const isRepeated = reference.target !== undefined && diagnostics.reportedAsMissing.has(reference.target)
-    if (!isRepeated) diagnostics.require(reference.description, toWarning(cluster, reference))
+    const { target = '' } = reference
+    // A provided IngressClass is never stored.
+    const isDeclaredClass = target.startsWith('IngressClass/') && isProvided(cluster.system, target)
+    const isRepeated = diagnostics.reportedAsMissing.has(target)
+    if (!isRepeated && !isDeclaredClass) diagnostics.require(reference.description, toWarning(cluster, reference))
   }
 }
 

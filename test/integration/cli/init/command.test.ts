@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { initCommand } from '#cli/commands/init'
 import { runCommand } from '#cli/commands/run'
-import { createApp, createIngress, createObject, createService, readSecret } from '#test/support/applications'
+import { createApp, createIngress, createObject, createService, readSecret, toRule } from '#test/support/applications'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { extractExamples } from '#test/support/guides'
 import { useHelm, writeChartOf } from '#test/support/helm'
@@ -133,6 +133,45 @@ test('an image pull Secret is provided', async () => {
   const project = new Project(directory, [APP, account])
   await project.initFromManifests()
   expect(readProvided(project)).toHaveProperty(['shop/secret/registry'], [])
+})
+
+const toIngress = (name: string) => ({
+  ...createIngress({ ingressClassName: name, rules: [toRule('shop.example.com')] }),
+  metadata: { name, namespace: 'shop' },
+})
+
+test('an IngressClass is provided, so that a misspelt one fails', async () => {
+  const project = new Project(directory, [createApp(), createService(), toIngress('traefik')])
+  await project.initFromManifests()
+  expect(readProvided(project)).toHaveProperty(['ingressclass/traefik'], [])
+  expect(await project.runTests(/starts/)).toEqual({ 'the application starts': 'passed' })
+
+  project.setManifests([createApp(), createService(), toIngress('traefk')])
+  const { code, out } = await runCliCommand(runCommand(), '--config', join(project.folder, CONFIG))
+  expect([code, out]).toEqual([1, expect.stringContaining('Did you mean ingressclass/traefik?')])
+})
+
+test.each([
+  ['internal', 'external', false],
+  ['nginx-int', 'nginx-ext', false],
+  ['external', 'extrnal', true],
+])('the classes %s and %s are a probable mistake: %s', async (first, second, isMistake) => {
+  const project = new Project(directory, [toIngress(first), toIngress(second)])
+  expect((await project.initFromManifests()).out.includes('probably mistakes')).toBe(isMistake)
+})
+
+test('a second run reports the variables that the tests do not fill in', async () => {
+  const withImage = (image: string) => [createApp({ kind: 'DaemonSet', container: { image } })]
+  const plain = new Project(directory, withImage('web:1'))
+  await plain.initFromManifests()
+  plain.setManifests(withImage('web:${TAG}'))
+  expect((await plain.init()).out).toContain('fill in web:${TAG}, but the tests do not. To get tests that do')
+
+  const project = new Project(directory, withImage('web:${TAG}'))
+  await project.initFromManifests()
+  expect((await project.init()).out).not.toContain('pipeline')
+  project.setManifests(withImage('web:${VERSION}'))
+  expect((await project.init()).out).toContain("orrery.app.ts:\n\nstandIns.set('web:${VERSION}', 'web:version')")
 })
 
 test('a Secret that a Job creates is not provided', async () => {

@@ -61,6 +61,14 @@ const claimSpec = (className: string, mode = 'ReadWriteOnce') =>
 const externalSecret = (fields: string) =>
   object('external-secrets.io/v1', 'ExternalSecret', 'name: fetcher', `spec: { target: { name: fetched }, ${fields} }`)
 
+const ingressOfClass = (name: string) =>
+  object(
+    'networking.k8s.io/v1',
+    'Ingress',
+    'name: a',
+    `spec: { ingressClassName: ${name}, defaultBackend: { service: { name: a, port: { number: 80 } } } }`,
+  )
+
 function setUp(manifests: string | undefined, provided: ProvidedObjects, namespace?: string): Cluster {
   const cluster = empty.fork()
   setUpCluster(cluster, { manifests, provided, namespace })
@@ -74,6 +82,16 @@ const runUntilReady = (options: ClusterOptions) =>
     { lookAhead: 0 },
   )
 
+test('a provided IngressClass is not created, and is no broken reference beside a class of the manifests', () => {
+  const own = object('networking.k8s.io/v1', 'IngressClass', 'name: own', 'spec: { controller: acme.io/own }')
+  const manifests = deployment({}) + own + ingressOfClass('traefik')
+  const provided = { 'ingressclass/traefik': [] }
+  expect(setUp(manifests, provided).get('ingressclasses', 'traefik')).toBeUndefined()
+  const hasWarning = (options: ClusterOptions) =>
+    runUntilReady(options).warnings.some(({ message }) => message.includes('IngressClass never existed'))
+  expect([hasWarning({ manifests }), hasWarning({ manifests, provided })]).toEqual([true, false])
+})
+
 describe('a misspelt name does not pass', () => {
   const PROVIDED = {
     'secret/login': ['password'],
@@ -84,6 +102,7 @@ describe('a misspelt name does not pass', () => {
     'storageclass/premium': [],
     'priorityclass/urgent': [],
     'runtimeclass/gvisor': [],
+    'ingressclass/traefik': [],
     'serviceaccount/runner': [],
     'namespace/books': [],
   }
@@ -179,6 +198,7 @@ describe('a misspelt name does not pass', () => {
     ],
     ["a PersistentVolume's Secret", 'login', csiVolume],
     ["a Gateway's certificate", 'certificate', gateway],
+    ['an IngressClass', 'traefik', ingressOfClass],
     ['the Secret of a pre-upgrade hook', 'login', (name) => hook('pre-upgrade', secretKey(name, 'password'))],
     [
       'the account of a post-upgrade hook',
