@@ -4,7 +4,7 @@ import { ManifestRejectedError } from './apply-objects.ts'
 import { MissingReferenceError } from './require-references.ts'
 
 /** Whether an error is about a missing reference or a rejected object. A webhook that is down is another matter. */
-export function isManifestRefusal(error: unknown): error is Error {
+export function isManifestRefusal(error: unknown): error is ManifestRejectedError | MissingReferenceError {
   if (!(error instanceof ManifestRejectedError)) return error instanceof MissingReferenceError
   return (
     error.rejections.length > 0 && error.rejections.every(({ status }) => status !== undefined && status.code < 500)

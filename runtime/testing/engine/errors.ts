@@ -16,6 +16,7 @@ import { DisruptedCallError } from '#runtime/cluster/commands/command-retry'
 import { KubectlError } from '#runtime/cluster/commands/kubectl-result'
 import { HelmError } from '#runtime/cluster/helm/helm'
 import { InvalidManifestError } from '#runtime/cluster/install/read-manifests'
+import { isManifestRefusal } from '#runtime/cluster/install/refused-manifests'
 import { RealClusterError } from '#runtime/cluster/real-connection/connection'
 import { WaitTimeoutError } from '#runtime/cluster/waits/checked-waits'
 import { FailedCommandError } from '#runtime/cluster-state/precondition'
@@ -102,7 +103,10 @@ function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
   }
   if (error instanceof KubectlError) {
     const program = error instanceof HelmError ? 'helm' : 'kubectl'
-    return { kind: 'command', property: program + formatLocation(error), message: error.message, ...error.blocker }
+    const { message, blocker } = error
+    // With `objectAtMs`, the report does not explain an object that was applied before another was rejected.
+    const subject = isManifestRefusal(error) ? { objectAtMs: cluster.now } : blocker
+    return { kind: 'command', property: program + formatLocation(error), message, ...subject }
   }
   if (error instanceof FailedCommandError) {
     // Without `objectAtMs`, the explanation would be about the target of an inner command, such as a drain.

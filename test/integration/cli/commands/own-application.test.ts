@@ -356,7 +356,7 @@ export default {
   })
 
   test.each([
-    ['a rejected object', ROUTED_APP.replace('replicas: 2', 'replicas: -1'), 'spec.replicas'],
+    ['a rejected object', ROUTED_APP.replace('{ port: 80 }', '{ port: -1 }'), 'spec.ports[0].port'],
     ['a missing object', `${ROUTED_APP}---\n${APP}`, 'finance/login is missing'],
   ])('%s is reported by the first test of a file, without assumptions', async (_, app, cause) => {
     const config = 'manifests: [app.yaml]\nprovided: {}'
@@ -365,7 +365,7 @@ export default {
     const report = (name: string) => runScenarioTest({ ...scenario!, name }, {}).then(() => '', String)
     const [first, second, retried] = [await report('first'), await report('second'), await report('first')]
     expect([first, retried]).toEqual([expect.stringContaining(cause), expect.stringContaining(cause)])
-    expect(first).not.toContain('Assumptions')
+    expect(first).not.toMatch(/Assumptions|Why is/)
     expect(second).toContain('for the same reason as in the test "first"')
     expect(second).not.toContain(cause)
   })
