@@ -56,9 +56,18 @@ export const isLibraryChart = (folder: string): boolean =>
   isFile(join(folder, 'Chart.yaml')) && /^type: *["']?library/m.test(readDecodedFile(join(folder, 'Chart.yaml')))
 
 export const getReleaseName = (chart: string): string =>
+  toReleaseName(basename(resolve(chart)).replace(/(-v?\d+\.\d+.*)?\.tgz$/, ''))
+
+/** Returns a release name from the `name` in `Chart.yaml`. An archive is already named after its chart. */
+export function getReleaseNameFromMetadata(chart: string): string {
+  const file = join(chart, 'Chart.yaml')
+  const name = isFile(file) ? /^name: *["']?([\w.-]+)/m.exec(readDecodedFile(file))?.[1] : undefined
+  return name === undefined ? getReleaseName(chart) : toReleaseName(name)
+}
+
+const toReleaseName = (text: string): string =>
   (
-    basename(resolve(chart))
-      .replace(/(-v?\d+\.\d+.*)?\.tgz$/, '')
+    text
       .toLowerCase()
       .slice(0, 53)
       .match(/[a-z\d]+/g) ?? ['release']

@@ -60,7 +60,7 @@ function compareCandidates(a: Candidate, b: Candidate): number {
  * Returns the workload that `--workload` names, or else the first candidate.
  *
  * @throws {InvalidInputError} When the name fits no candidate or several, or if there is no name although the
- * candidates span several namespaces.
+ * candidates span several namespaces, and not exactly one of those has a workload behind a route.
  */
 export function chooseWorkload(
   candidates: readonly Candidate[],
@@ -68,10 +68,11 @@ export function chooseWorkload(
   profile: ApiProfile,
 ): Candidate | undefined {
   if (name === undefined) {
-    const namespaces = new Set(candidates.map(({ workload }) => workload.object.metadata.namespace))
-    if (namespaces.size <= 1) return candidates[0]
+    const namespaces = countNamespaces(candidates)
+    const routed = candidates.filter((each) => getRank(each) === 0)
+    if (namespaces <= 1 || countNamespaces(routed) === 1) return candidates[0]
     throw new InvalidInputError(
-      `the manifests have workloads in ${namespaces.size} namespaces, so it is not clear which is your application.${formatChoices(candidates)}`,
+      `the manifests have workloads in ${namespaces} namespaces, and their routes do not show which is your application.${formatChoices(candidates)}`,
     )
   }
   const wanted = name.includes('/') ? parseObjectName(name, { call: '--workload', profile }) : undefined
@@ -88,10 +89,13 @@ export function chooseWorkload(
   )
 }
 
+const countNamespaces = (candidates: readonly Candidate[]): number =>
+  new Set(candidates.map(({ workload }) => workload.object.metadata.namespace)).size
+
 function formatChoices(candidates: readonly Candidate[]): string {
   if (candidates.length === 0) return ''
   const lines = candidates.map(({ workload }) => `\n  --workload ${toFullName(workload.object)}`)
   const omitted = lines.length - MAX_LISTED_WORKLOADS
   const rest = omitted > 0 ? `\n  and ${omitted} more` : ''
-  return ` Choose the one to test:${lines.slice(0, MAX_LISTED_WORKLOADS).join('')}${rest}`
+  return ` Run init again with the one to test:${lines.slice(0, MAX_LISTED_WORKLOADS).join('')}${rest}`
 }

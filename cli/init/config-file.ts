@@ -10,6 +10,7 @@ import type { ProvidedEntry } from './provided-entries.ts'
 
 export interface ConfigContent {
   readonly application: Omit<ApplicationSettings, 'provided'>
+  readonly isReleaseGuessed?: boolean
   readonly cluster: ClusterSettings
   readonly provided: readonly ProvidedEntry[]
 }
@@ -18,6 +19,7 @@ const HEADER = [
   'yaml-language-server: $schema=node_modules/kube-orrery/docs/reference/orrery.config.schema.json',
   'The orrery command and loadConfig read this file. Its paths are relative to its folder.',
 ]
+const GUESSED_RELEASE = "assumed from the chart's name. The names of objects, here and in the tests, may depend on it."
 const CLUSTER_HEADING = ['Your cluster, as far as the manifests show it. Correct what differs.']
 const PROVIDED_HEADING = [
   'The objects that your cluster has and your manifests lack, with their keys. Check each line: whatever is listed is',
@@ -71,8 +73,13 @@ function toClusterNodes({ nodePools, ...others }: ClusterSettings): [string, Nod
   return [...nodes, ['nodePools', pools]]
 }
 
-const toApplicationNodes = (application: ConfigContent['application']): [string, Node][] =>
-  Object.entries(application).flatMap(([key, value]) => (value === undefined ? [] : [[key, toFlowNode(value)]]))
+const toApplicationNodes = (application: ConfigContent['application'], isReleaseGuessed = false): [string, Node][] =>
+  Object.entries(application)
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => [
+      key,
+      toFlowNode(value, key === 'release' && isReleaseGuessed ? GUESSED_RELEASE : undefined),
+    ])
 
 function addSection(map: YAMLMap, nodes: readonly (readonly [string, Node])[], heading?: readonly string[]): void {
   for (const [i, [name, node]] of nodes.entries()) {
@@ -82,14 +89,14 @@ function addSection(map: YAMLMap, nodes: readonly (readonly [string, Node])[], h
   }
 }
 
-export function formatConfigFile({ application, cluster, provided }: ConfigContent): string {
+export function formatConfigFile({ application, isReleaseGuessed, cluster, provided }: ConfigContent): string {
   const doubtful = provided.filter(({ isDoubtful }) => isDoubtful)
   const certain = provided.filter(({ isDoubtful }) => !isDoubtful)
   const entries = toProvidedMap(certain.length === 0 && doubtful.length > 0 ? [DEFAULT_NAMESPACE] : certain)
   if (doubtful.length > 0) entries.comment = toComment([DOUBTFUL_HEADING, ...formatProvidedLines(doubtful)])
 
   const map = new YAMLMap()
-  addSection(map, toApplicationNodes(application))
+  addSection(map, toApplicationNodes(application, isReleaseGuessed))
   addSection(map, toClusterNodes(cluster), CLUSTER_HEADING)
   addSection(map, [['provided', entries]], PROVIDED_HEADING)
   return toText(map, HEADER)
@@ -97,7 +104,7 @@ export function formatConfigFile({ application, cluster, provided }: ConfigConte
 
 /** Returns the YAML that an existing file lacks, apart from doubtful entries. It is empty if the file lacks nothing. */
 export function formatLackingLines(
-  { application, cluster, provided }: ConfigContent,
+  { application, isReleaseGuessed, cluster, provided }: ConfigContent,
   existing: Pick<ConfigFile, 'application' | 'values'>,
 ): string {
   const isWritten = ([key, value]: [string, unknown]) =>
@@ -114,7 +121,7 @@ export function formatLackingLines(
   const unset = Object.fromEntries(Object.entries(others).filter(([key]) => !isDecided(key)))
 
   const map = new YAMLMap()
-  addSection(map, toApplicationNodes(changed))
+  addSection(map, toApplicationNodes(changed, isReleaseGuessed))
   addSection(map, toClusterNodes({ ...unset, ...(pools.length > 0 && { nodePools: pools }) }))
   const certain = provided.filter(({ isDoubtful }) => !isDoubtful)
   if (certain.length > 0 || existing.application.provided === undefined)

@@ -43,7 +43,7 @@ export function planConfig(application: Application, existing: ConfigFile | unde
   const declared = resolveProvidedObjects(existing?.application.provided ?? {}, manifests, profile, settings.namespace)
   const provided = listProvidedEntries(manifests, listUnmetReferences(empty, manifests), declared)
   requireValid({ provided: toProvidedOption(provided) })
-  return { application: settings, cluster, provided }
+  return { application: settings, isReleaseGuessed: application.guessedRelease !== undefined, cluster, provided }
 }
 
 /** The API server has not seen the manifests yet, so a name or a label from them may be invalid. */
@@ -85,12 +85,19 @@ export function planTests(
     return { files, notes: [...notes, ...operated, ...describeObstacles(objects)] }
   }
 
-  const { object, pod } = candidate.workload
+  const { object, pod, scaleDownMinutes } = candidate.workload
   const expectations = deriveExpectations(candidate.workload, objects)
   const start = startApplication(toTrialOptions(application, config, existing), expectations.timeoutMinutes)
   const traffic = chooseTraffic(candidate.requests, 'cluster' in start ? createSender(start.cluster) : () => ({}))
   const container = pod.spec.containers[0]?.name ?? ''
-  const target = { kind: object.kind, name: toFullName(object), container, ...expectations, ...traffic }
+  const target = {
+    kind: object.kind,
+    name: toFullName(object),
+    container,
+    scaleDownMinutes,
+    ...expectations,
+    ...traffic,
+  }
   const notes = [...describeTarget(target, candidate, objects), ...operated, ...describeObstacles(objects)]
   if ('problem' in start) notes.push(`${start.problem} The first test says why.`)
   return { files: formatTestFiles(target, application), notes }

@@ -95,7 +95,7 @@ const listOperatedObjects = (manifests: readonly LocatedManifest[]): ProvidedEnt
     .map(({ object }) => ({
       name: toFullName(object),
       keys: [],
-      reason: 'its operator is not simulated, so it has no pods and counts as ready',
+      reason: 'its operator is not simulated, so it has no pods and no test waits for it',
       isDoubtful: false,
     }))
 

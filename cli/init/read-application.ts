@@ -7,10 +7,10 @@ import { listUnrenderedApplications } from '#manifests/applications'
 import type { LocatedManifest } from '#manifests/problems'
 import { InvalidInputError } from '../common/errors.ts'
 import { collectInputFiles } from '../common/input-files.ts'
-import type { HelmOptions } from '../helm/render.ts'
+import { getReleaseNameFromMetadata, type HelmOptions, isChart } from '../helm/render.ts'
 import { type ConfigFile, getConfiguredProfile } from '../input/config.ts'
 import { loadNamedOrConfiguredManifests } from '../input/configured-manifests.ts'
-import { canBeReadAgain, isStandardInput } from '../input/manifests.ts'
+import { canBeReadAgain, expandInputPaths, isStandardInput } from '../input/manifests.ts'
 import type { ConfigContent } from './config-file.ts'
 import { listStandIns, withStandIns } from './pipeline-variables.ts'
 import { hideSecretValues } from './secret-values.ts'
@@ -29,6 +29,8 @@ export interface Application extends AppLoading {
   readonly profile: ApiProfile
   /** The keys of `--set` whose values `settings` does not have. */
   readonly hiddenKeys: readonly string[]
+  /** The name of the Helm release, if neither a flag nor the config file has settled it. */
+  readonly guessedRelease: string | undefined
   /** The files and folders that were read. */
   readonly inputs: readonly string[]
 }
@@ -40,7 +42,11 @@ export interface Application extends AppLoading {
  */
 export function readApplication(folder: string, flags: ManifestFlags, existing: ConfigFile | undefined): Application {
   const { provided, ...written } = existing?.application ?? {}
-  const given = { ...written, ...toSettings(folder, flags) }
+  const named = { ...written, ...toSettings(folder, flags) }
+  // The tests of an existing project already rely on the release name that its config file leads to.
+  const isReleaseSettled = named.release !== undefined || existing?.application.manifests !== undefined
+  const guessedRelease = isReleaseSettled ? undefined : guessRelease(flags.manifests ?? [])
+  const given = { ...named, ...(guessedRelease && { release: guessedRelease }) }
   const { allowRemote, enableHelm, apiVersions } = flags
   const loadOptions = { allowRemote, enableHelm, apiVersions }
   const profile = getConfiguredProfile(existing?.values)
@@ -72,10 +78,17 @@ export function readApplication(folder: string, flags: ManifestFlags, existing: 
     manifests: withStandIns(manifests, standIns),
     profile,
     hiddenKeys: safe?.hiddenKeys ?? [],
+    guessedRelease,
     inputs: [...inputs],
     loadOptions,
     standIns,
   }
+}
+
+/** A folder is often called `helm` or `chart`, so the chart's own name is a better guess. Several charts get none. */
+function guessRelease(paths: readonly string[]): string | undefined {
+  const [chart, ...others] = [...expandInputPaths(paths).keys()].filter(isChart)
+  return chart === undefined || others.length > 0 ? undefined : getReleaseNameFromMetadata(chart)
 }
 
 /** Returns a path as the project's files write it. */

@@ -20,6 +20,8 @@ export interface TestTarget extends Expectations {
   /** Such as `books/deployment/ledger`. */
   readonly name: string
   readonly container: string
+  /** The time in which an autoscaler scales the idle workload down, if one does. */
+  readonly scaleDownMinutes?: number | undefined
   /** Undefined if the tests send no traffic. */
   readonly request: TestRequest | undefined
   /** The NetworkPolicies that refuse the tests' client, if that is why there is no request. */
@@ -81,7 +83,7 @@ function formatApp({ loadOptions: { allowRemote, enableHelm, apiVersions }, stan
   const call = 'export const app = await loadConfig(import.meta.dirname'
   const fillIn = [
     '',
-    '// Your deployment pipeline seems to fill in these values. The tests use a stand-in for each.',
+    '// Your deployment pipeline seems to fill in these values. The tests use a placeholder for each.',
     'const standIns = new Map<unknown, string>()',
     ...[...standIns].map(formatStandIn),
     '',
@@ -168,6 +170,14 @@ function checkAnswer(target: TestTarget): Line {
   return eventually(target, 'requests succeed', `(c) => c.request(url${options}).failure === undefined`)
 }
 
+/** Scaling makes `rolledOut` false for a moment, which would be reported as a regression if it followed the test. */
+const formatStart = (target: TestTarget): Line[] => [
+  `  ${waitForReady(target)}`,
+  ...(target.scaleDownMinutes
+    ? ['  // The autoscaler first scales the idle workload down.', `  run('${target.scaleDownMinutes}m')`]
+    : []),
+]
+
 function formatRolloutTest(target: TestTarget): Line[] {
   const { request, noRolloutReason, downtimeReason } = target
   if (noRolloutReason !== undefined) return [`// No test rolls out a new version, because ${noRolloutReason}.`]
@@ -178,7 +188,8 @@ function formatRolloutTest(target: TestTarget): Line[] {
         "always('no request fails', () => requests.failed === 0)",
       ]
     : [`always('a replica is available', (c) => ${query(target)}.availableReplicas >= 1)`]
-  const start = `  ${waitForReady(target)}`
+  const start = formatStart(target)
+  const run = target.scaleDownMinutes ? 'run' : undefined
   // Unlike a new image tag, a restart is a change whatever image the manifests name.
   const rollOut = [
     '  kubectl.rolloutRestart(workload)',
@@ -187,9 +198,9 @@ function formatRolloutTest(target: TestTarget): Line[] {
   if (downtimeReason !== undefined)
     return formatScenario(
       'a rollout completes',
-      ['waitForReady', 'kubectl', 'eventually'],
+      ['waitForReady', run, 'kubectl', 'eventually'],
       [
-        start,
+        ...start,
         `  // A rollout is an outage, because ${downtimeReason}.`,
         `  // Once that has changed, add ${request ? '`traffic` and ' : ''}\`always\` to the parameters above, and enable:`,
         ...guard.map((line) => `  // ${line}`),
@@ -199,15 +210,15 @@ function formatRolloutTest(target: TestTarget): Line[] {
     )
   return formatScenario(
     request ? 'a rollout loses no request' : 'a rollout keeps a replica available',
-    ['waitForReady', request && 'traffic', 'kubectl', 'always', 'eventually'],
-    [start, ...guard.map((line) => `  ${line}`), ...rollOut, request && '  requests.stop()'],
+    ['waitForReady', run, request && 'traffic', 'kubectl', 'always', 'eventually'],
+    [...start, ...guard.map((line) => `  ${line}`), ...rollOut, request && '  requests.stop()'],
   )
 }
 
 function formatLostNodeTest(target: TestTarget): Line[] {
   const { nodeReason } = target
   const loseNode = [
-    `  ${waitForReady(target)}`,
+    ...formatStart(target),
     `  const node = ${query(target, 'cluster')}.activePods[0]?.nodeName`,
     "  assert.ok(node, 'the workload has a pod on a node')",
     '  faults.powerOff(node)',
@@ -230,7 +241,7 @@ function formatLostNodeTest(target: TestTarget): Line[] {
     )
   return formatScenario(
     'it recovers from a lost node',
-    ['cluster', 'waitForReady', 'faults', 'runUntil', 'eventually'],
+    ['cluster', 'waitForReady', 'faults', target.scaleDownMinutes ? 'run' : undefined, 'runUntil', 'eventually'],
     [
       ...loseNode,
       '  // Kubernetes notices the loss after about 50 seconds, and by default evicts the pods five minutes later.',
@@ -269,6 +280,8 @@ function formatModel(target: TestTarget, app: AppSource): string {
     '  }),',
     '  cluster: app,',
     timeoutMinutes !== undefined && '  within,',
+    '  // The kubelet retries a broken image forever, so checking for late failures needs an end.',
+    "  lookAhead: '15m',",
     '  events: {',
     '    // No image can be pulled from a registry whose name ends in .invalid.',
     "    releaseBroken: (c) => c.kubectl.setImage(workload, { [container]: 'registry.invalid/broken' }),",

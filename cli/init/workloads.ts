@@ -16,6 +16,8 @@ export interface Workload {
   readonly fewestReplicas: number
   /** The number of pods before that. */
   readonly mostReplicas: number
+  /** An upper bound on the time that this scaling takes. It is undefined if the workload is not scaled down. */
+  readonly scaleDownMinutes: number | undefined
 }
 
 /** Returns the objects that an installation creates, without null fields. */
@@ -39,8 +41,18 @@ export function listWorkloads(objects: readonly ApiObject[]): Workload[] {
     const autoscaler = autoscalers.find((each) => each.spec?.scaleTargetRef && isScaleTarget(each, object))
     // An autoscaler leaves a workload without replicas alone.
     const fewestReplicas = autoscaler === undefined || written === 0 ? written : (autoscaler.spec.minReplicas ?? 1)
-    return { object, pod: getTemplatePod(object), fewestReplicas, mostReplicas: Math.max(written, fewestReplicas) }
+    const mostReplicas = Math.max(written, fewestReplicas)
+    const scaleDownMinutes = autoscaler && computeScaleDownMinutes(autoscaler, mostReplicas - fewestReplicas)
+    return { object, pod: getTemplatePod(object), fewestReplicas, mostReplicas, scaleDownMinutes }
   })
+}
+
+/** After the stabilization window, a policy removes at least one pod in each period. One minute is added as a margin. */
+function computeScaleDownMinutes({ spec }: HorizontalPodAutoscaler, removedPods: number): number | undefined {
+  const { stabilizationWindowSeconds = 300, policies = [], selectPolicy } = spec.behavior?.scaleDown ?? {}
+  if (removedPods === 0 || selectPolicy === 'Disabled') return undefined
+  const periodSeconds = Math.max(0, ...policies.map((policy) => policy.periodSeconds))
+  return Math.ceil((stabilizationWindowSeconds + removedPods * periodSeconds) / 60) + 1
 }
 
 /** Lists the workloads that have pods after the installation, and so give a wait for readiness something to check. */

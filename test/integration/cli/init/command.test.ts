@@ -1,11 +1,19 @@
 /** What `orrery init --manifests` writes and says. The verdicts of its tests are in verdicts.test.ts. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { parse } from 'yaml'
 import { initCommand } from '#cli/commands/init'
 import { runCommand } from '#cli/commands/run'
-import { createApp, createIngress, createObject, createService, readSecret, toRule } from '#test/support/applications'
+import {
+  createApp,
+  createAutoscaler,
+  createIngress,
+  createObject,
+  createService,
+  readSecret,
+  toRule,
+} from '#test/support/applications'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { extractExamples } from '#test/support/guides'
 import { useHelm, writeChartOf } from '#test/support/helm'
@@ -128,6 +136,49 @@ test('a folder around the project is accepted only if the tests can load it', as
   expect(await project.runTests()).toEqual({ 'the application starts': 'passed' })
 })
 
+test('init prints ten of the provided names, starting with the ConfigMaps', async () => {
+  const secrets = Array.from({ length: 10 }, (_, i) => ({ secretRef: { name: String(i).repeat(4) + 'x' } }))
+  const container = { envFrom: [...secrets, { configMapRef: { name: 'settings' } }] }
+  const { out } = await new Project(directory, [createApp({ kind: 'DaemonSet', container })]).initFromManifests()
+  expect(out).toMatch(
+    /provides 12 objects:\n  shop\/configmap\/settings .*normally in Git\)\n(  \S+\n){9}  and 2 more\n/,
+  )
+})
+
+test('a release is named after its chart, unless a flag or an existing config file settles the name', async (context) => {
+  useHelm(context, 4)
+  const chart = writeChartOf(directory, [
+    createApp({ kind: 'DaemonSet', container: readSecret('{{ .Release.Name }}-tls') }),
+  ])
+  const [guessed, named, existing] = [new Project(directory), new Project(directory), new Project(directory)]
+  expect((await guessed.init('--manifests', chart)).out).toMatch(/to be called app,.*\n.*--release NAME/)
+  expect(guessed.read(CONFIG)).toMatch(/\nrelease: app # assumed[^]*shop\/secret\/app-tls/)
+  expect((await guessed.init('--manifests', chart)).out).toContain('lacks nothing')
+
+  expect((await named.init('--manifests', chart, '--release=web')).out).not.toContain('--release')
+  expect(named.read(CONFIG)).toContain('\nrelease: web\n')
+
+  writeFileSync(join(existing.folder, CONFIG), guessed.read(CONFIG).replace(/^release.*/m, ''))
+  expect((await existing.init('--manifests', chart)).out).toContain('shop/secret/chart-')
+})
+
+test('the tests print no warning about an autoscaler that scales down, or a pod that sleeps', async () => {
+  const sleeper = createApp({
+    name: 'sync',
+    container: { command: ['sh', '-c', 'while true; do sleep 3600; done'], readinessProbe: undefined },
+  })
+  const project = new Project(directory, [
+    createApp({ spec: { replicas: 5 } }),
+    createAutoscaler(3),
+    createService(),
+    sleeper,
+  ])
+  await project.initFromManifests()
+  using warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+  expect(new Set(Object.values(await project.runTests()))).toEqual(new Set(['passed']))
+  expect(warn.mock.calls.join()).not.toContain('WARN')
+})
+
 test('an image pull Secret is provided', async () => {
   const account = createObject('v1', 'ServiceAccount', 'web', { imagePullSecrets: [{ name: 'registry' }] })
   const project = new Project(directory, [APP, account])
@@ -234,7 +285,7 @@ test.each([
   const project = new Project(directory, objects)
   const { code, err } = await project.initFromManifests(...flags)
   expect([code, err]).toEqual([2, expect.stringContaining(message)])
-  if (!flags.includes('--assume-missing')) expect(err).toContain('No file was written')
+  if (!flags.includes('--assume-missing')) expect(err).toMatch(/No file was written\.\s*$/)
   expect(readdirSync(project.folder)).toEqual(['package.json'])
 })
 

@@ -48,6 +48,13 @@ test.each<[string, ApiObject[], string | undefined]>([
   expect(choose(objects)?.workload.object.metadata.name).toBe(name)
 })
 
+test('routes settle the choice between namespaces, unless several have one', () => {
+  const shop = [...withService('web'), route(toRule('a.io'))]
+  const monitoring = shop.map((each) => ({ ...each, metadata: { ...each.metadata, namespace: 'monitoring' } }))
+  expect(choose([...monitoring.slice(0, 2), ...shop])?.workload.object.metadata.namespace).toBe('shop')
+  expect(() => choose([...monitoring, ...shop])).toThrow('in 2 namespaces')
+})
+
 const TWO_NAMESPACES = [createApp(), createApp({ namespace: 'bank' }), createApp({ name: 'db', kind: 'StatefulSet' })]
 
 test.each([
