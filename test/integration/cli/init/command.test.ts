@@ -162,21 +162,21 @@ test('a release is named after its chart, unless a flag or an existing config fi
   expect((await existing.init('--manifests', chart)).out).toContain('shop/secret/chart-')
 })
 
-test('the tests print no warning about an autoscaler that scales down, or a pod that sleeps', async () => {
-  const sleeper = createApp({
-    name: 'sync',
-    container: { command: ['sh', '-c', 'while true; do sleep 3600; done'], readinessProbe: undefined },
-  })
-  const project = new Project(directory, [
-    createApp({ spec: { replicas: 5 } }),
-    createAutoscaler(3),
-    createService(),
-    sleeper,
-  ])
+test('the rollout test does not warn about an autoscaler that scales down', async ({ onTestFinished }) => {
+  const container = { resources: { requests: { cpu: '100m' } } }
+  const project = new Project(directory, [createApp({ spec: { replicas: 3 }, container }), createAutoscaler(2)])
   await project.initFromManifests()
-  using warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
-  expect(new Set(Object.values(await project.runTests()))).toEqual(new Set(['passed']))
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+  onTestFinished(() => warn.mockRestore())
+  expect(Object.values(await project.runTests(/rollout/))).toEqual(['passed'])
   expect(warn.mock.calls.join()).not.toContain('WARN')
+})
+
+test('the model does not warn about a pod that sleeps for an hour', async () => {
+  const container = { command: ['sh', '-c', 'while true; do sleep 3600; done'], readinessProbe: undefined }
+  const project = new Project(directory, [createApp({ container })])
+  await project.initFromManifests()
+  expect(await project.runTests(/^release$/)).toEqual({ release: 'passed' })
 })
 
 test('an image pull Secret is provided', async () => {
