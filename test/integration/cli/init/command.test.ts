@@ -1,11 +1,19 @@
 /** What `orrery init --manifests` writes and says. The verdicts of its tests are in verdicts.test.ts. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { parse } from 'yaml'
 import { initCommand } from '#cli/commands/init'
 import { runCommand } from '#cli/commands/run'
-import { createApp, createIngress, createObject, createService, readSecret } from '#test/support/applications'
+import {
+  createApp,
+  createAutoscaler,
+  createIngress,
+  createObject,
+  createService,
+  readSecret,
+  toRule,
+} from '#test/support/applications'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { extractExamples } from '#test/support/guides'
 import { useHelm, writeChartOf } from '#test/support/helm'
@@ -128,11 +136,93 @@ test('a folder around the project is accepted only if the tests can load it', as
   expect(await project.runTests()).toEqual({ 'the application starts': 'passed' })
 })
 
+test('init prints ten of the provided names, starting with the ConfigMaps', async () => {
+  const secrets = Array.from({ length: 10 }, (_, i) => ({ secretRef: { name: String(i).repeat(4) + 'x' } }))
+  const container = { envFrom: [...secrets, { configMapRef: { name: 'settings' } }] }
+  const { out } = await new Project(directory, [createApp({ kind: 'DaemonSet', container })]).initFromManifests()
+  expect(out).toMatch(
+    /provides 12 objects:\n  shop\/configmap\/settings .*normally in Git\)\n(  \S+\n){9}  and 2 more\n/,
+  )
+})
+
+test('a release is named after its chart, unless a flag or an existing config file settles the name', async (context) => {
+  useHelm(context, 4)
+  const chart = writeChartOf(directory, [
+    createApp({ kind: 'DaemonSet', container: readSecret('{{ .Release.Name }}-tls') }),
+  ])
+  const [guessed, named, existing] = [new Project(directory), new Project(directory), new Project(directory)]
+  expect((await guessed.init('--manifests', chart)).out).toMatch(/to be called app,.*\n.*--release NAME/)
+  expect(guessed.read(CONFIG)).toMatch(/\nrelease: app # assumed[^]*shop\/secret\/app-tls/)
+  expect((await guessed.init('--manifests', chart)).out).toContain('lacks nothing')
+
+  expect((await named.init('--manifests', chart, '--release=web')).out).not.toContain('--release')
+  expect(named.read(CONFIG)).toContain('\nrelease: web\n')
+
+  writeFileSync(join(existing.folder, CONFIG), guessed.read(CONFIG).replace(/^release.*/m, ''))
+  expect((await existing.init('--manifests', chart)).out).toContain('shop/secret/chart-')
+})
+
+test('the rollout test does not warn about an autoscaler that scales down', async ({ onTestFinished }) => {
+  const container = { resources: { requests: { cpu: '100m' } } }
+  const project = new Project(directory, [createApp({ spec: { replicas: 3 }, container }), createAutoscaler(2)])
+  await project.initFromManifests()
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+  onTestFinished(() => warn.mockRestore())
+  expect(Object.values(await project.runTests(/rollout/))).toEqual(['passed'])
+  expect(warn.mock.calls.join()).not.toContain('WARN')
+})
+
+test('the model does not warn about a pod that sleeps for an hour', async () => {
+  const container = { command: ['sh', '-c', 'while true; do sleep 3600; done'], readinessProbe: undefined }
+  const project = new Project(directory, [createApp({ container })])
+  await project.initFromManifests()
+  expect(await project.runTests(/^release$/)).toEqual({ release: 'passed' })
+})
+
 test('an image pull Secret is provided', async () => {
   const account = createObject('v1', 'ServiceAccount', 'web', { imagePullSecrets: [{ name: 'registry' }] })
   const project = new Project(directory, [APP, account])
   await project.initFromManifests()
   expect(readProvided(project)).toHaveProperty(['shop/secret/registry'], [])
+})
+
+const toIngress = (name: string) => ({
+  ...createIngress({ ingressClassName: name, rules: [toRule('shop.example.com')] }),
+  metadata: { name, namespace: 'shop' },
+})
+
+test('an IngressClass is provided, so that a misspelt one fails', async () => {
+  const project = new Project(directory, [createApp(), createService(), toIngress('traefik')])
+  await project.initFromManifests()
+  expect(readProvided(project)).toHaveProperty(['ingressclass/traefik'], [])
+  expect(await project.runTests(/starts/)).toEqual({ 'the application starts': 'passed' })
+
+  project.setManifests([createApp(), createService(), toIngress('traefk')])
+  const { code, out } = await runCliCommand(runCommand(), '--config', join(project.folder, CONFIG))
+  expect([code, out]).toEqual([1, expect.stringContaining('Did you mean ingressclass/traefik?')])
+})
+
+test.each([
+  ['internal', 'external', false],
+  ['nginx-int', 'nginx-ext', false],
+  ['external', 'extrnal', true],
+])('the classes %s and %s are a probable mistake: %s', async (first, second, isMistake) => {
+  const project = new Project(directory, [toIngress(first), toIngress(second)])
+  expect((await project.initFromManifests()).out.includes('probably mistakes')).toBe(isMistake)
+})
+
+test('a second run reports the variables that the tests do not fill in', async () => {
+  const withImage = (image: string) => [createApp({ kind: 'DaemonSet', container: { image } })]
+  const plain = new Project(directory, withImage('web:1'))
+  await plain.initFromManifests()
+  plain.setManifests(withImage('web:${TAG}'))
+  expect((await plain.init()).out).toContain('fill in web:${TAG}, but the tests do not. To get tests that do')
+
+  const project = new Project(directory, withImage('web:${TAG}'))
+  await project.initFromManifests()
+  expect((await project.init()).out).not.toContain('pipeline')
+  project.setManifests(withImage('web:${VERSION}'))
+  expect((await project.init()).out).toContain("orrery.app.ts:\n\nstandIns.set('web:${VERSION}', 'web:version')")
 })
 
 test('a Secret that a Job creates is not provided', async () => {
@@ -195,7 +285,7 @@ test.each([
   const project = new Project(directory, objects)
   const { code, err } = await project.initFromManifests(...flags)
   expect([code, err]).toEqual([2, expect.stringContaining(message)])
-  if (!flags.includes('--assume-missing')) expect(err).toContain('No file was written')
+  if (!flags.includes('--assume-missing')) expect(err).toMatch(/No file was written\.\s*$/)
   expect(readdirSync(project.folder)).toEqual(['package.json'])
 })
 
