@@ -3,7 +3,7 @@
  * `provided` nor passed `--assume-missing`. It goes on with placeholders, and says which.
  */
 
-import { toMissingObjects } from '#manifests/placeholders'
+import { isOnlyName, toMissingObjects } from '#manifests/placeholders'
 import { listPlatformObjects, type PlatformObject } from '#manifests/platform-objects'
 import { formatObjectProblem } from '#manifests/source-position'
 import type { Cluster } from '#runtime/cluster/cluster'
@@ -22,9 +22,10 @@ export type AssumedObjects = 'everything' | 'namespaces'
 export function listAssumedObjects(cluster: Cluster, input: ManifestInput, assumes: AssumedObjects): PlatformObject[] {
   if (input.provided !== undefined || input.assumeMissing) return []
   const unmet = listUnmetReferences(cluster, input.manifests).filter(
-    ({ key, kind, isTolerated }) =>
-      key === undefined && !isTolerated && (assumes === 'everything' || kind === 'Namespace'),
+    ({ key, kind }) => key === undefined && (assumes === 'everything' || kind === 'Namespace'),
   )
+  // A run needs no image pull Secret, for example. But `provided` does, so a list for `provided` must be complete.
+  if (unmet.every(({ isTolerated }) => isTolerated)) return []
   const objects = listPlatformObjects(toMissingObjects(unmet), input.manifests)
   return [...objects.filter(isProbableMistake), ...objects.filter((each) => !isProbableMistake(each))]
 }
@@ -33,7 +34,7 @@ const isProbableMistake = ({ similarName }: PlatformObject): boolean => similarN
 
 export const withPlaceholders = (input: ManifestInput, assumed: readonly PlatformObject[]): ManifestInput => ({
   ...input,
-  manifests: [...assumed.map(({ placeholder }) => placeholder), ...input.manifests],
+  manifests: [...assumed.map(({ placeholder }) => placeholder).filter((each) => !isOnlyName(each)), ...input.manifests],
 })
 
 const MAX_NAMED_OBJECTS = 5

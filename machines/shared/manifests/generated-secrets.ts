@@ -40,6 +40,13 @@ function describeExternalSecret({ target, data, dataFrom }: Spec, name: string):
   }
 }
 
+/** The group of each kind that `findGeneratedSecret` knows. */
+export const SECRET_GENERATOR_GROUPS: ReadonlyMap<string, string> = new Map([
+  ['ExternalSecret', 'external-secrets.io'],
+  ['SealedSecret', 'bitnami.com'],
+  ['Certificate', 'cert-manager.io'],
+])
+
 export function findGeneratedSecret(object: ApiObject): GeneratedSecret | undefined {
   const { name } = object.metadata
   const spec = (object as { readonly spec?: Spec }).spec ?? {}

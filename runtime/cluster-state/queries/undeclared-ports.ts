@@ -52,7 +52,9 @@ export function listUndeclaredPorts(cluster: PortSource, workload: Workload) {
       uses.some((other) => other.port === port && other.origin !== origin) ||
       listConfiguration(cluster, workload).some(({ text }) => mentionsPort(text, Number(port)))
     if (isConfirmed) return []
-    const message = `${origin} names port ${port}, which no container declares`
+    // A Service may also select other workloads, which do declare the port.
+    const owner = object === workload.id ? '' : ` of ${workload.id}`
+    const message = `${origin} names port ${port}, which no container${owner} declares`
     return { object, workload: workload.id, port, message, evidence: [describePorts(workload)] }
   })
 }

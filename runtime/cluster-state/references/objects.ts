@@ -93,21 +93,25 @@ export const requiredObject: ReferenceRule = {
 /**
  * Describes the objects and keys that these workloads or their claims need, and that have never existed.
  *
+ * @param rejected The objects that get no line, because the API server's error already says why they are missing.
  * @returns The lines, and what they describe, as `formatTarget` names it.
  */
 export function describeNeverMet(
   system: ActorSystem,
   history: ObjectHistory,
   workloads: readonly ApiObject[],
+  rejected: readonly string[],
 ): { lines: string[]; targets: string[] } {
   const used = new Set(workloads.flatMap(listRequirements).map(({ id }) => id))
   const claims = history.list(CLAIMS).filter((claim) => used.has(getId(claim)))
   const unmet = findNeverMet(history, listReferencesOf(workloads, claims))
   const resources = [...new Set(unmet.map(({ resource }) => resource))]
   const candidates = [...resources.flatMap(history.list), ...listCustomHistory(history)]
-  const located = unmet.map((reference) => {
-    const source = findReferenceSource(system, getId(reference.neededBy.object), formatTarget(reference))
-    return { ...reference, neededBy: { ...reference.neededBy, ...(source && { source }) } }
-  })
+  const located = unmet
+    .filter(({ id }) => !rejected.includes(id))
+    .map((reference) => {
+      const source = findReferenceSource(system, getId(reference.neededBy.object), formatTarget(reference))
+      return { ...reference, neededBy: { ...reference.neededBy, ...(source && { source }) } }
+    })
   return { lines: describeUnmetReferences(located, candidates.map(toManifest)), targets: unmet.map(formatTarget) }
 }

@@ -159,9 +159,10 @@ export const WARNINGS = {
   'missing-topology': {
     group: 'Setup',
     meaning:
-      'A topology spread constraint, or a required pod affinity or anti-affinity, has a `topologyKey` that no node ever had as a label. The default nodes have no zone and no region. Without the label, an anti-affinity keeps no pods apart, `ScheduleAnyway` spreads nothing, and an affinity or `DoNotSchedule` lets the pod run nowhere. So the verdict may differ on your real cluster.',
-    cure: 'For a zone or a region, set the cluster option `zones`, or pass `--zones`. For another key, correct its spelling, or give the nodes that label with `labels` in the `nodePools` option.',
-    subject: 'the key, such as `topology.kubernetes.io/zone`',
+      'A topology spread constraint, or a required pod affinity or anti-affinity, has a `topologyKey` that no node ever had as a label. The default nodes have no zone and no region. Without the label, an anti-affinity keeps no pods apart, `ScheduleAnyway` spreads nothing, and an affinity or `DoNotSchedule` lets the pod run nowhere. So the verdict may differ on your real cluster. You also get this warning if several pods of a workload shared a ReadWriteOnce claim only because the default StorageClass put them on one node.',
+    cure: 'For a zone or a region, set the cluster option `zones`, or pass `--zones`. For another key, correct its spelling, or give the nodes that label with `labels` in the `nodePools` option. For a claim, set the cluster option `cloud` if your cluster has the disks of a cloud.',
+    subject:
+      'the key, such as `topology.kubernetes.io/zone`, or the claim, such as `PersistentVolumeClaim/default/data`',
   },
   'undeclared-port': {
     group: 'Setup',

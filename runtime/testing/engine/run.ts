@@ -317,15 +317,16 @@ export class TestRun {
   /**
    * Describes what unready workloads need and has never existed, for the first lines of a failure.
    *
+   * @param rejected The objects that are in the manifests, but that the API server has rejected.
    * @internal
    */
-  describeMissingObjects(): string[] {
+  describeMissingObjects(rejected: readonly string[] = []): string[] {
     const { cluster, names } = this
     // The mirror of a real cluster has only the resources that the test has read.
     if (cluster.real !== undefined) return []
     const unready = listWorkloads(cluster).flatMap(({ object, problem }) => (problem === undefined ? [] : object))
     if (unready.length === 0) return []
-    const { lines, targets } = describeNeverMet(cluster.system, names.readHistory(), unready)
+    const { lines, targets } = describeNeverMet(cluster.system, names.readHistory(), unready, rejected)
     for (const target of targets) this.diagnostics.reportedAsMissing.add(target)
     return lines
   }
@@ -344,7 +345,7 @@ export class TestRun {
     details.push(...(lastReads?.details ?? []), ...(diagnostic.details ?? []))
     if (isFromScript || kind === 'command') details.push(...this.generatedFaults.suggestWaitingForRecovery())
     const isTestFailure = outcome === 'failed' && kind !== 'internal'
-    if (isTestFailure) details.unshift(...this.describeMissingObjects())
+    if (isTestFailure) details.unshift(...this.describeMissingObjects(listRejectedObjects(error)))
     const hasKnownCause = error instanceof ManifestRejectedError
     if (isTestFailure && !hasKnownCause)
       details.push(...frontEnd.suggestCauses(cluster, { ...diagnostic, ...lastReads }))

@@ -26,3 +26,7 @@ const MONITORING_KINDS_BY_GROUP: ReadonlyMap<string, string> = new Map([
 
 export const isMonitoringKind = (group: string, kind: string): boolean =>
   MONITORING_KINDS_BY_GROUP.get(group)?.split(' ').includes(kind) === true
+
+/** Finds the most common group that has a monitoring kind of this name. */
+export const findMonitoringGroup = (kind: string): string | undefined =>
+  [...MONITORING_KINDS_BY_GROUP.keys()].find((group) => isMonitoringKind(group, kind))

@@ -1,10 +1,12 @@
 /**
  * Warns of a scheduling rule whose `topologyKey` no node has as a label. The default nodes have no zone, so four replicas
  * that must not share a zone all start, although one of them would stay Pending on a cluster with three zones.
+ * It also warns of pods that share a ReadWriteOnce claim only because an assumed StorageClass puts them on one node.
  */
 
 import { groupBy } from '#actor-model/base/collections'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
+import { listSharedClaims } from '#runtime/cluster-state/queries/shared-claims'
 import { listRulesWithoutLabel } from '#runtime/cluster-state/queries/topology-rules'
 import { listPodTemplates } from '#runtime/cluster-state/references/rule'
 import { flattenManifestLists, getNodesFromClusterDump } from '#runtime/cluster-state/topology/dump'
@@ -17,7 +19,12 @@ const MAX_LISTED_WORKLOADS = 3
 export function monitorTopologyKeys(run: RunContext): Monitor | undefined {
   // The nodes of a real cluster are no default that the user might have overlooked.
   if (!run.isWarningOn('missing-topology') || run.cluster.real !== undefined) return undefined
-  return { finish: () => warnOfMissingKeys(run) }
+  return {
+    finish() {
+      warnOfMissingKeys(run)
+      warnOfSharedClaims(run)
+    },
+  }
 }
 
 /** Gives one warning for each key. It is no requirement, because it must also explain a run that has failed. */
@@ -42,6 +49,20 @@ function warnOfMissingKeys({ cluster, names, diagnostics }: RunContext): void {
       fix: adviseOnKey(topologyKey, isDump),
     })
   }
+}
+
+function warnOfSharedClaims({ names, diagnostics }: RunContext): void {
+  for (const { claim, workload, className, isDefaultClass } of listSharedClaims(names.readHistory()))
+    diagnostics.warn({
+      id: `missing-topology:${claim}`,
+      property: `the pods of ${workload} can share ${claim}`,
+      object: claim,
+      message: `Several pods of ${workload} used ${claim} at once, although it is ReadWriteOnce.`,
+      why: `The simulator assumed that the StorageClass ${className} keeps each volume on one node, which puts all of these pods on that node. With a cloud's disk, a pod on another node cannot start (Multi-Attach error).`,
+      fix: isDefaultClass
+        ? "if your cluster has such disks, set the cluster option cloud, such as cloud: 'aws' or --cloud aws. Otherwise, turn this warning off for the claim."
+        : 'add your StorageClass to the manifests. If it is a class of a cloud, also set the cluster option cloud.',
+    })
 }
 
 function formatWorkloads(rules: readonly { readonly object: string }[]): string {

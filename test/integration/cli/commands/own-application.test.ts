@@ -81,6 +81,13 @@ describe('manifests whose platform is not declared', () => {
     expect(out.split('\n').length).toBeLessThan(30)
   })
 
+  test('run lists an image pull Secret among other missing objects, as init does', async () => {
+    enterProject({ 'app.yaml': `${APP}      imagePullSecrets: [{ name: pull }]\n` })
+    const { out } = await run('app.yaml')
+    expect(out).toContain('Your manifests need 3 objects')
+    expect(out).toContain('finance/secret/pull: [] # for Deployment ledger')
+  })
+
   test('run passes without an image pull Secret, until provided is given', async () => {
     enterProject({ 'app.yaml': `${deployment('')}      imagePullSecrets: [{ name: pull }]\n` })
     const { code, out } = await run('app.yaml')

@@ -530,3 +530,12 @@ test('a test and a cluster without a test warn alike of a missing object and of 
         .reverse(),
     ).toEqual(messages)
 })
+
+test('an object that the API server has rejected is not also reported as missing', () => {
+  const secret = object('v1', 'Secret', 'name: login', "data: { url: '!' }")
+  const manifests = deployment(secretKey('login', 'url')) + secret
+  const verdict = runScenario(scenario('test', { nodes: 1, provided: {}, manifests }, (s) => s.waitForReady()))
+  const report = JSON.stringify(verdict.failures) + formatDiagnostics(verdict)
+  expect(report).toContain('illegal base64 data')
+  expect(report).not.toMatch(/is missing|never existed|`provided`/)
+})

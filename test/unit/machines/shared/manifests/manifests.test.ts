@@ -56,6 +56,16 @@ test.each([
     /no kind "Deployment" in "v1"; did you mean apiVersion: apps\/v1, kind: Deployment\?/,
   ],
   [
+    'a monitoring resource without its group',
+    'apiVersion: v1\nkind: ServiceMonitor\nmetadata: {name: a}\n',
+    /in "v1"; did you mean the custom resource of the API group monitoring\.coreos\.com\?/,
+  ],
+  [
+    'a Certificate in a built-in group',
+    'apiVersion: networking.k8s.io/v1\nkind: Certificate\nmetadata: {name: a}\n',
+    /the API group cert-manager\.io\?/,
+  ],
+  [
     'a removed API version',
     'apiVersion: extensions/v1beta1\nkind: Deployment\nmetadata: {name: a}\n',
     /"extensions\/v1beta1", an API version that Kubernetes 1\.16 removed; did you mean apiVersion: apps\/v1/,

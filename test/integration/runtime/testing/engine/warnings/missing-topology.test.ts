@@ -87,3 +87,44 @@ test('workloads with the same key share one warning', () => {
     expect.stringContaining('of Deployment/default/count, Deployment/default/vote.'),
   ])
 })
+
+const twoNodes = createCluster({ nodes: 2, provided: { 'storageclass/local-path': [] } })
+const VOLUME = 'volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]'
+
+function shareClaim({ replicas = 2, claim = '', pod = '', restarts = false, cluster = twoNodes }) {
+  const body: ScenarioBody = (s) => {
+    s.apply(`${createApp('vote', { replicas, pod: `${VOLUME}, ${pod}`, container: 'volumeMounts: [{name: data, mountPath: /data}]' })}
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
+  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, ${claim}}}`)
+    s.waitForReady()
+    if (restarts) s.kubectl.rolloutRestart('deployment/vote')
+    s.waitForReady()
+  }
+  const { status, warnings } = runBody(body, { cluster: cluster.fork(), stableFor: '1s', lookAhead: 0 })
+  return { status, warnings }
+}
+
+test.each([
+  ['replicas', {}],
+  ['the pods of a rolling update', { replicas: 1, restarts: true }],
+  ['replicas with a provided class', { claim: 'storageClassName: local-path' }],
+])('%s that share a ReadWriteOnce claim on a node-local volume are a warning', (_, options) => {
+  expect(shareClaim(options)).toMatchObject({
+    status: 'passed',
+    warnings: [
+      {
+        id: 'missing-topology:PersistentVolumeClaim/default/data',
+        message: expect.stringContaining('Several pods of Deployment/default/vote'),
+        details: [expect.stringContaining('Multi-Attach'), expect.stringContaining('option cloud')],
+      },
+    ],
+  })
+})
+
+test.each([
+  ['one replica', { replicas: 1 }],
+  ['replicas that ask for one node', { pod: 'nodeSelector: {kubernetes.io/hostname: node-1}' }],
+  ['replicas on the only node', { cluster: deployed }],
+])('a ReadWriteOnce claim of %s is no warning', (_, options) => {
+  expect(shareClaim(options)).toEqual({ status: 'passed', warnings: [] })
+})

@@ -29,7 +29,8 @@ const play = (manifests: string, use: ScenarioBody) =>
 
 test('the warning names the port, the declared ones and the cure', () => {
   const { status, warnings } = play(createApp(DECLARED, 8000), sendRequest)
-  const message = 'Service/default/app: targetPort names port 8000, which no container declares.'
+  const message =
+    'Service/default/app: targetPort names port 8000, which no container of Deployment/default/app declares.'
   const details = [
     'Deployment/default/app declares these ports: 3000.',
     expect.stringContaining('only because the simulator assumed that it is open'),
