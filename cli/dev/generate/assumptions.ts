@@ -95,10 +95,12 @@ const SUBJECTS: Readonly<Record<string, readonly SimulationGapId[]>> = {
   'Ingress, Gateways and load balancers': [
     'ingress',
     'ingress-feature',
+    'ingress-default',
     'ingress-size',
     'ingress-class',
     'ingress-path',
     'platform-gateway',
+    'gateway-status',
     'shared-gateway',
     'route-kind',
     'tls-termination',

@@ -2,11 +2,12 @@
 import type { InformerCaches } from '#protocol/cache'
 import { describeMissingEndpoints, type Endpoint, findMissingTargetPort, toEndpointTarget } from '#protocol/network'
 import { type core, type EndpointSlice, objectKey, type Service } from '#protocol/objects'
+import type { RouteController } from './controllers.ts'
 
 export type Upstream =
   | { readonly kind: 'endpoints'; readonly endpoints: readonly Endpoint[] }
   | { readonly kind: 'external-name'; readonly host: string; readonly port: number }
-  | { readonly kind: 'error'; readonly status: 500 | 503; readonly reason: string }
+  | { readonly kind: 'error'; readonly status: 500 | 503; readonly reason: string; readonly lacksEndpoints?: true }
 
 export interface Backend {
   /** Names the Ingress or HTTPRoute and its backend. */
@@ -14,6 +15,10 @@ export interface Backend {
   /** The backend as `Service/namespace/name`, unless it is another resource. */
   readonly service: string | undefined
   readonly upstream: Upstream
+  /** How the controller of the route treats the requests for this backend. */
+  readonly controller: RouteController
+  /** Whether the endpoints are the Service's node ports, as with the `instance` targets of an ALB. */
+  readonly hasNodeTargets?: true
 }
 
 function listReadyEndpoints({ ports, endpoints }: EndpointSlice, portName: string): Endpoint[] {
@@ -21,18 +26,24 @@ function listReadyEndpoints({ ports, endpoints }: EndpointSlice, portName: strin
   if (port === undefined) return []
   return (endpoints ?? [])
     .filter(({ conditions }) => conditions?.ready !== false)
-    .flatMap(({ addresses, targetRef }) => addresses.map((ip) => ({ ip, port, ...toEndpointTarget(targetRef) })))
+    .flatMap(({ addresses, nodeName, targetRef }) =>
+      addresses.map((ip) => ({ ip, port, ...(nodeName && { node: nodeName }), ...toEndpointTarget(targetRef) })),
+    )
+}
+
+export function listServiceSlices(caches: InformerCaches, service: Service): EndpointSlice[] {
+  const { namespace, name } = service.metadata
+  return (caches['endpointslices.discovery.k8s.io']?.objects.values() ?? []).filter(
+    ({ metadata }) => metadata.namespace === namespace && metadata.labels?.['kubernetes.io/service-name'] === name,
+  )
 }
 
 export function resolveEndpoints(caches: InformerCaches, service: Service, port: core.ServicePort): Upstream {
-  const { namespace, name } = service.metadata
-  const slices = (caches['endpointslices.discovery.k8s.io']?.objects.values() ?? []).filter(
-    ({ metadata }) => metadata.namespace === namespace && metadata.labels?.['kubernetes.io/service-name'] === name,
-  )
+  const slices = listServiceSlices(caches, service)
   const endpoints = slices.flatMap((slice) => listReadyEndpoints(slice, port.name ?? ''))
   if (endpoints.length > 0) return { kind: 'endpoints', endpoints }
   const reason = describeMissingEndpoints(objectKey(service), findMissingTargetPort(service.spec, port, slices))
-  return { kind: 'error', status: 503, reason }
+  return { kind: 'error', status: 503, reason, lacksEndpoints: true }
 }
 
 export function describeMissingPort(service: Service, wanted: number | string | undefined): string {

@@ -77,7 +77,7 @@ function explainDetachedRoute(caches: InformerCaches, route: HttpRoute, request:
 function formatIngressPath(route: IngressRoute): string {
   const text = `${route.pathType} ${route.path}`
   const isUnreadPattern = route.pattern === undefined && toOtherControllerPattern(route.path) !== undefined
-  if (route.isNginx && isUnreadPattern)
+  if (route.controller.id === 'ingress-nginx' && isUnreadPattern)
     return `${text} (which ingress-nginx takes literally; add use-regex, or name another ingressClassName)`
   return hasUnsupportedPath(route) ? `${text} ${UNSUPPORTED}` : text
 }

@@ -1,6 +1,7 @@
 /**
  * The network around the cluster. Nodes, flannel and load balancers announce their addresses to it, and it shares them
- * with every node, so packets between nodes do not pass through it. It also runs kindnet's policy agent.
+ * with every node, so packets between nodes do not pass through it. It also starts kindnet's policy agent, and the
+ * cloud's load balancer for routes.
  *
  * A real network has no such announcements, so they are retained messages, which no fault can lose (decision 78). A
  * router that restarts receives them all again.
@@ -10,22 +11,36 @@ import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   contextFromInput,
   createActionHelpers,
+  type Effect,
   type Effects,
   getAddressHost,
   type ProtocolEvent,
   send,
   sendRetained,
   spawn,
+  spawnFromSpec,
 } from '#actor-model/contract'
 import { isIpInCidr } from '#base/net/ranges'
 import { findNextHop, type RouteTable } from '#base/net/route-table'
 import type { ApiServerAddress } from '#protocol/api'
 import { nodeNetworkActor, POLICY_AGENT_ADDRESS } from '#protocol/cni'
 import { EXTERNAL_HOST_IP, respondAsExternalHost } from '#protocol/external-hosts'
-import { forwardPacket, OUTSIDE_CLIENT_HOST, type Packet, type RoutesWritten, replyToPacket } from '#protocol/packet'
-import type { RouterInput, RouterProtocol } from '#protocol/router'
+import {
+  addPacketHop,
+  forwardPacket,
+  OUTSIDE_CLIENT_HOST,
+  type Packet,
+  type RoutesWritten,
+  replyToPacket,
+} from '#protocol/packet'
+import {
+  APPLICATION_LOAD_BALANCER_ADDRESS,
+  APPLICATION_LOAD_BALANCER_IP,
+  type RouterInput,
+  type RouterProtocol,
+} from '#protocol/router'
 
-interface RouterContext extends Pick<RouterInput, 'internalCIDRs' | 'externalHosts'> {
+interface RouterContext extends Pick<RouterInput, 'internalCIDRs' | 'externalHosts' | 'loadBalancer'> {
   readonly routes: RouteTable
   /** Where the policy agent reaches the API. It is undefined until the first NetworkPolicy. */
   readonly apiserver: ApiServerAddress | undefined
@@ -44,6 +59,24 @@ function routePacket({ routes, internalCIDRs, externalHosts }: RouterContext, pa
   const via = findNextHop(routes, destination)
   if (via !== undefined) return forwardPacket(packet, via, 'route', `${via.replace('netfilter/', '')} is unreachable`)
   return isInternal || isFromOutside ? drop(`no route to ${destination}`) : respondAsExternalHost(packet, externalHosts)
+}
+
+const startLoadBalancer = ({ loadBalancer }: RouterContext): Effect[] =>
+  loadBalancer === undefined ? [] : [{ ...spawnFromSpec(loadBalancer, { process: true }), unlessRunning: true }]
+
+function forwardToLoadBalancer(_: RouterContext, packet: Packet): Effects {
+  const { destinationIp, port, protocol } = packet
+  if (protocol !== 'TCP' || (port !== 80 && port !== 443)) {
+    const reason = `the load balancer has no listener for ${port}/${protocol}`
+    return replyToPacket(packet, { kind: 'dropped', hop: 'load-balancer', reason })
+  }
+  const forwarded = addPacketHop(packet, 'load-balancer', `${destinationIp}:${port}, outside the cluster`)
+  return forwardPacket(
+    forwarded,
+    APPLICATION_LOAD_BALANCER_ADDRESS,
+    'load-balancer',
+    'the load balancer is unreachable',
+  )
 }
 
 /** A removed node cannot withdraw its pod CIDR, so the route gives way when another node is assigned that range. */
@@ -73,7 +106,14 @@ function distributeRoutes(context: RouterContext): Effects {
 export const routerMachine = setup({
   types: { context: {} as RouterContext, events: {} as Events, input: {} as RouterInput },
   delays: { 'route propagation time': 100 },
-  guards: { 'policy agent is disabled': when(({ apiserver }) => apiserver === undefined) },
+  guards: {
+    'policy agent is disabled': when(({ apiserver }) => apiserver === undefined),
+    'packet is for the load balancer': when(
+      'packet',
+      ({ loadBalancer }, { destinationIp }) =>
+        destinationIp === APPLICATION_LOAD_BALANCER_IP && loadBalancer !== undefined,
+    ),
+  },
   actions: {
     'start policy agent': updateWithEffects('policy.stored', (context, { apiserver }) => [
       { apiserver },
@@ -81,22 +121,33 @@ export const routerMachine = setup({
     ]),
     'store routes': update('routes.written', ({ routes }, event) => ({ routes: replaceRoutes(routes, event) })),
     'send routes to all nodes': effect(distributeRoutes),
+    'start load balancer unless it runs': effect(startLoadBalancer),
+    'forward to load balancer': effect('packet', forwardToLoadBalancer),
     'route packet': effect('packet', routePacket),
   },
 }).createMachine({
   id: 'router',
   description: 'Distributes routes between nodes, and carries traffic to and from the outside.',
   context: contextFromInput(
-    ({ internalCIDRs, externalHosts, staticRoutes }: RouterInput): RouterContext => ({
+    ({ internalCIDRs, externalHosts, staticRoutes, loadBalancer }: RouterInput): RouterContext => ({
       internalCIDRs,
       externalHosts,
+      ...(loadBalancer && { loadBalancer }),
       apiserver: undefined,
       routes: SortedMap.of([['static', staticRoutes]]),
     }),
   ),
   initial: 'converged',
   on: {
-    packet: { actions: 'route packet' },
+    packet: [
+      {
+        guard: 'packet is for the load balancer',
+        description: 'If no pod of the ingress controller runs, none has asked for the load balancer.',
+        actions: ['start load balancer unless it runs', 'forward to load balancer'],
+      },
+      { actions: 'route packet' },
+    ],
+    'loadBalancer.needed': { actions: 'start load balancer unless it runs' },
     'policy.stored': { guard: 'policy agent is disabled', actions: 'start policy agent' },
   },
   states: {

@@ -13,6 +13,7 @@ import type {
   Packet,
   PacketPayload,
   PacketReply,
+  RouteFailure,
   SocketPeer,
 } from '#protocol/packet'
 
@@ -86,6 +87,8 @@ export interface RequestFailure {
    * @internal
    */
   readonly missingRule?: MissingProxyRule
+  /** Set if the request went through a route whose controller differs from ingress-nginx, and no pod answered it. */
+  readonly route?: RouteFailure
   /** The request's host, path and other details, if it failed because the ingress controller had no rule for it. */
   readonly unrouted?: {
     readonly host: string

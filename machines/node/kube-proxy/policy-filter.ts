@@ -4,6 +4,7 @@ import type { PolicyDirection, PolicyFlow } from '#api/selectors/network-policy-
 import { findNextHop, type RouteTable } from '#base/net/route-table'
 import { nodeNetworkActor } from '#protocol/cni'
 import { CLUSTER_DNS_IP, isWebhookCall, type Packet, type PodIdentity } from '#protocol/packet'
+import { APPLICATION_LOAD_BALANCER_ADDRESS } from '#protocol/router'
 import type { NetfilterTables } from './hooks.ts'
 import { describeUndeclaredTarget } from './service-hint.ts'
 import type { NodeSockets } from './sockets.ts'
@@ -45,6 +46,7 @@ function findStandIn(packet: Packet): PolicyFlow['standIn'] {
   const { sender, sourceIp, hops } = packet
   if (isWebhookCall(packet)) return 'webhook-client'
   if (sender?.isDefaultClient && sender.ip === sourceIp) return 'default-client'
+  if (packet.client === APPLICATION_LOAD_BALANCER_ADDRESS) return 'load-balancer'
   return hops.some(({ hop }) => hop === 'ingress') ? 'proxy' : undefined
 }
 

@@ -65,5 +65,7 @@ function isIssued({ from: { metadata }, namespace }: CertificateUse): boolean {
 }
 
 /** Whether cert-manager issues the Secret of `use`, for that object or for another one among `uses`. */
-export const isIssuedForAny = (uses: readonly CertificateUse[], { name, namespace }: CertificateUse): boolean =>
-  uses.some((each) => each.name === name && each.namespace === namespace && isIssued(each))
+export const isIssuedForAny = (
+  uses: readonly CertificateUse[],
+  { name, namespace }: Pick<CertificateUse, 'name' | 'namespace'>,
+): boolean => uses.some((each) => each.name === name && each.namespace === namespace && isIssued(each))

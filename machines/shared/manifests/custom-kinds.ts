@@ -14,6 +14,27 @@ const CUSTOM_API_VERSION = /^([a-z\d-]+(?:\.[a-z\d-]+)+)\/([a-z][a-z\d-]*)$/
 const MAX_GROUP_EDITS = 4
 const MAX_KIND_EDITS = 2
 
+const toColumn = (name: string, jsonPath: string) => ({ name, type: 'string', jsonPath })
+const toConditionColumn = (type: string) => toColumn(type, `.status.conditions[?(@.type=="${type}")].status`)
+const AGE_COLUMN = { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' }
+/** The columns of `kubectl get` for the kinds whose status the simulator writes, as in their real CRDs. */
+const PRINTER_COLUMNS = new Map([
+  [
+    'gatewayclasses.gateway.networking.k8s.io',
+    [toColumn('Controller', '.spec.controllerName'), toConditionColumn('Accepted'), AGE_COLUMN],
+  ],
+  [
+    'gateways.gateway.networking.k8s.io',
+    [
+      toColumn('Class', '.spec.gatewayClassName'),
+      toColumn('Address', '.status.addresses[*].value'),
+      toConditionColumn('Programmed'),
+      AGE_COLUMN,
+    ],
+  ],
+  ['httproutes.gateway.networking.k8s.io', [toColumn('Hostnames', '.spec.hostnames'), AGE_COLUMN]],
+])
+
 /** Finds the served kinds that an unknown one was probably meant to be. */
 export function listIntendedKinds(profile: ApiProfile, group: string, kind: string): readonly ResourceInfo[] {
   return profile.resources.filter((served) => {
@@ -53,6 +74,7 @@ export function createPlaceholderCrd(
     ...(previous?.spec.versions.map((version) => version.name) ?? []),
     ...instances.map((each) => each.object.apiVersion.split('/')[1] ?? ''),
   ])
+  const additionalPrinterColumns = PRINTER_COLUMNS.get(name)
   const crd: CustomResourceDefinition = {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -69,6 +91,7 @@ export function createPlaceholderCrd(
         served: true,
         storage: i === 0,
         subresources: { status: {} },
+        ...(additionalPrinterColumns && { additionalPrinterColumns }),
         schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
       })),
     },

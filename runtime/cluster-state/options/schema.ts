@@ -32,6 +32,7 @@ import {
 } from '#base/schema'
 import { parseTime } from '#base/time/time'
 import type { ControllerRegistration } from '#client/controller/registration'
+import { ROUTE_CONTROLLER_IDS } from '#machines/addons/ingress/controllers'
 import { type CloudProviderName, cloudProviders } from '#machines/cloud/provider/providers'
 import { OPTIONAL_ADMISSION_PLUGINS } from '#machines/control-plane/kube-apiserver/admission/index'
 import { DEFAULT_APISERVER_FLAGS } from '#machines/control-plane/kube-apiserver/flags'
@@ -112,6 +113,21 @@ const rateLimitOr = <const T extends string = never>(...words: T[]) =>
     ),
     'unlimited',
   )
+
+const ingressSettingsSchema = closedObject({
+  /** The controller of every Ingress and HTTPRoute. Default: the one that each route's class or annotations name. */
+  controller: v.exactOptional(oneOf(ROUTE_CONTROLLER_IDS)),
+  /** How long a new endpoint gets no requests, such as `'20s'`. Default: the controller's delay. */
+  addAfter: v.exactOptional(millisecondsSchema),
+  /** How long a removed endpoint still gets requests, such as `'12s'`. Default: the controller's delay. */
+  removeAfter: v.exactOptional(millisecondsSchema),
+  /** How often a request is tried, unless the manifests configure retries. Default: the controller's number. */
+  tries: v.exactOptional(wholeNumber(1, 100)),
+})
+const ingressSchema = v.union(
+  [booleanSchema, ingressSettingsSchema],
+  expecting('true, false, or settings such as { controller: "alb" }'),
+)
 
 const etcdQuotaSchema = v.pipe(
   sizeSchema,
@@ -331,10 +347,11 @@ const clusterFieldsSchema = closedObject({
    */
   externalHosts: v.optional(listOf(stringSchema), []),
   /**
-   * Installs an ingress controller in the namespace `ingress-nginx`. It serves the Ingresses of every IngressClass.
+   * Installs an ingress controller in the namespace `ingress-nginx`. It serves every Ingress and HTTPRoute with the
+   * delays and retries of the route's own controller. `{ controller, addAfter, removeAfter, tries }` overrides those.
    * Default: whether the option `manifests` has an Ingress or an HTTPRoute, and no IngressClass.
    */
-  ingress: v.optional(booleanSchema, false),
+  ingress: v.optional(ingressSchema, false),
   /**
    * Adds the local-path provisioner and the default StorageClass `standard`, as in a kind cluster. A cluster that is
    * restored from a real cluster's exported objects has only the StorageClasses among those objects. Default true.

@@ -15,6 +15,7 @@ import { findGateSpec, isEnabledByDefault, resolveFeatures } from '#api/versions
 import { getApiProfile } from '#api/versions/profile'
 import { DEFAULT_KUBERNETES_VERSION, isAtLeast } from '#api/versions/releases'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { GATEWAY_API_RESOURCES } from '#machines/addons/ingress/gateway-api'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { getCloudProvider } from '../options/cloud-options.ts'
 import type { ResolvedClusterOptions } from '../options/options.ts'
@@ -103,18 +104,22 @@ const hasControllerForOperatedObject = (controllers: ResolvedClusterOptions['con
       id.startsWith(`${kind}/`) && hasControllerForCrd(controllers, `CustomResourceDefinition/${resource}`),
   )
 
+const isGatewayApiCrd = (id: string): boolean =>
+  GATEWAY_API_RESOURCES.some((resource) => id === `CustomResourceDefinition/${resource}`)
+
 /** The API server records these features without knowing that an option installs the component for them. */
 const isModelledWithOptions = (
   { feature, object }: SimulationGapOccurrence,
   { ingress, cloud, cni, metricsServer, controllers, systemPods }: ResolvedClusterOptions,
 ): boolean =>
   (feature === 'operator' && hasControllerForCrd(controllers, object)) ||
+  (feature === 'operator' && ingress && isGatewayApiCrd(object)) ||
   (feature === 'workload-operator' && hasControllerForOperatedObject(controllers, object)) ||
   (feature === 'resource-metrics' && metricsServer) ||
   // Without metrics-server, `resource-metrics` covers it.
   (feature === 'request-cpu' && !metricsServer) ||
   (feature === 'system-pods' && systemPods) ||
-  (feature === 'ingress' && ingress) ||
+  (feature === 'ingress' && ingress !== false) ||
   (feature === 'load-balancer' && getCloudProvider({ cloud })?.ensureLoadBalancer !== undefined) ||
   // Without a cloud, `load-balancer` covers these two. A user's provider reads its own annotations.
   (feature === 'load-balancer-controller' && cloud === undefined) ||
@@ -140,11 +145,11 @@ export const isMissingAddress = ({ feature }: SimulationGapOccurrence): boolean 
 export const isUnmodelledBehaviour = ({ category }: SimulatorAssumption): boolean => category === 'unmodelled'
 
 /**
- * Whether a passing test prints the assumption. Most guesses are left out, but the retries that the simulator assumes
- * of another ingress controller may be the only reason for the pass.
+ * Whether a passing test prints the assumption. Most guesses are left out, but the delays and retries that the
+ * simulator assumes of a route's controller may be the only reason for the pass.
  */
 export const isShownOnPass = (assumption: SimulatorAssumption): boolean =>
-  isUnmodelledBehaviour(assumption) || assumption.feature === 'ingress-class'
+  isUnmodelledBehaviour(assumption) || ['ingress-class', 'ingress-default'].includes(assumption.feature)
 
 export const formatSimulationGapOccurrence = ({ object, field, detail }: SimulationGapOccurrence): string =>
   `${object} ${field}${detail === undefined ? '' : ` (${detail})`}`

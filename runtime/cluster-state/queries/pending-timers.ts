@@ -53,6 +53,8 @@ export const TIMERS: Readonly<Record<string, string>> = {
   'scheduler flush of unschedulable pods': 'retries the unschedulable pods',
   'cluster-autoscaler scan.due': 'scans for nodes to add or remove',
   'cloud-instance launch time': 'ends its launch',
+  'route-target add delay': 'begins to get the requests of a route',
+  'route-target remove delay': 'ceases to get the requests of a route',
   'traffic request interval': 'sends a request',
 }
 

@@ -47,3 +47,10 @@ export function getPodSelector(owner: Service | PodDisruptionBudget): LabelSelec
 
 export const selectsPod = (owner: Service | PodDisruptionBudget, { metadata }: Pod): boolean =>
   owner.metadata.namespace === metadata.namespace && matchesLabelSelector(getPodSelector(owner), metadata.labels)
+
+/** Estimates how long a preStop hook sleeps, in order to suggest a pause or a grace period. */
+export function estimateSleepSeconds({ lifecycle }: core.Container): number {
+  const { sleep, exec } = lifecycle?.preStop ?? {}
+  const sleeps = [...(exec?.command ?? []).join(' ').matchAll(/\bsleep\s+(\d+)(m?)/g)]
+  return sleep?.seconds ?? sleeps.reduce((sum, [, count, unit]) => sum + Number(count) * (unit ? 60 : 1), 0)
+}

@@ -12,8 +12,8 @@ import {
   resolveBackend,
   resolveParents,
 } from '#machines/addons/ingress/gateway-api'
+import { recognizeIngressController } from '#machines/addons/ingress/recognition'
 import {
-  hasIngressNginxClass,
   INGRESS_CLASSES,
   INGRESSES,
   type Ingress,
@@ -57,7 +57,8 @@ function findIngressBackendProblem(list: ListObjects, ingress: Ingress, backend:
   if (ports.length === 0) return 'PortNotFound'
   const wanted = backend.port?.name || backend.port?.number
   const isServicePort = ports.some(({ name, port }) => wanted === name || wanted === port)
-  return isServicePort || hasIngressNginxClass(list, ingress) ? undefined : 'OnlyTargetPort'
+  const acceptsTargetPort = recognizeIngressController(list, ingress).id === 'ingress-nginx'
+  return isServicePort || acceptsTargetPort ? undefined : 'OnlyTargetPort'
 }
 
 const resolveIngressBackends = (list: ListObjects, route: Ingress): RouteBackend[] =>

@@ -11,7 +11,7 @@
  * process that its host starts at boot and restarts when it ends, as systemd does.
  */
 
-import { type ActorAddress, type Address, defineActor, type SpawnAddress } from '#actor-model/contract'
+import { type ActorAddress, type Address, defineActor, describeActor, type SpawnAddress } from '#actor-model/contract'
 import {
   cloudControllerManagerActor,
   kubeControllerManagerActor,
@@ -19,7 +19,10 @@ import {
   type LeaderElectedProcessInput,
 } from '#client/leader-election/leader-elected-process'
 import { type FlanneldInput, flanneldActor } from '#machines/addons/flannel/flanneld'
+import type { RouteSettings } from '#machines/addons/ingress/controllers'
 import type { GatewayRecorderProtocol } from '#machines/addons/ingress/gateway-recorder'
+import type { IngressControllerProtocol } from '#machines/addons/ingress/ingress-controller'
+import { LOAD_BALANCER_NETWORK } from '#machines/addons/ingress/load-balancer'
 import { buildIngressInstallRequests } from '#machines/addons/ingress/manifests'
 import { type KwokctlScaleInput, kwokctlScaleActor } from '#machines/addons/kwok/scale'
 import {
@@ -249,15 +252,14 @@ const createWorkerUnits = (
 ]
 
 /** CoreDNS runs beside the router so that, like a replicated Deployment, it survives the loss of any one node. */
-function createNetworkUnits(
-  { externalHosts, metricsServer }: ResolvedClusterOptions,
-  processes: ProcessInputFactories,
-): HostUnitInput[] {
+function createNetworkUnits(options: ResolvedClusterOptions, processes: ProcessInputFactories): HostUnitInput[] {
+  const { externalHosts, metricsServer } = options
   const coredns = corednsActor.at('network')
   const router: RouterInput = {
     internalCIDRs: [...POD_CIDRS, '10.96.0.0/16'],
     externalHosts,
     staticRoutes: [{ cidr: `${CLUSTER_DNS_IP}/32`, via: coredns }],
+    ...(options.ingress && { loadBalancer: describeApplicationLoadBalancer(options) }),
   }
   const units = [
     createHostServiceUnit(ROUTER_ADDRESS, 'router', router, STATIC_POD_RESTART_POLICY),
@@ -306,9 +308,19 @@ function createCloudControllerManagerUnits(host: string, options: ResolvedCluste
 
 const ingressInstallerActor = defineActor<AddonInstallerProtocol>('ingress-installer')
 
+function toRouteSettings({ ingress, cloud }: ResolvedClusterOptions): RouteSettings {
+  const { addAfter, removeAfter, ...others } = typeof ingress === 'object' ? ingress : {}
+  return {
+    ...others,
+    ...(addAfter !== undefined && { addAfterMs: addAfter }),
+    ...(removeAfter !== undefined && { removeAfterMs: removeAfter }),
+    ...(cloud === 'gcp' && { defaultController: 'gke' }),
+  }
+}
+
 function createIngressInstallerUnit(options: ResolvedClusterOptions): HostUnitInput {
   const type = options.cloud === undefined ? 'NodePort' : 'LoadBalancer'
-  const requests = buildIngressInstallRequests(type, listUnavoidableTaints(options))
+  const requests = buildIngressInstallRequests(type, listUnavoidableTaints(options), toRouteSettings(options))
   const input = { apiserver: getControlPlaneEndpoint(options), requests }
   return createHostServiceUnit(
     ingressInstallerActor.at('workstation'),
@@ -316,6 +328,13 @@ function createIngressInstallerUnit(options: ResolvedClusterOptions): HostUnitIn
     input,
     STATIC_POD_RESTART_POLICY,
   )
+}
+
+const applicationLoadBalancerActor = defineActor<IngressControllerProtocol>('application-load-balancer')
+
+function describeApplicationLoadBalancer(options: ResolvedClusterOptions) {
+  const input = { apiserver: getControlPlaneEndpoint(options), network: LOAD_BALANCER_NETWORK }
+  return describeActor(applicationLoadBalancerActor.at('network'), 'ingress-controller', input)
 }
 
 const gatewayRecorderActor = defineActor<GatewayRecorderProtocol>('gateway-recorder')

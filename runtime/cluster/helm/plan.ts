@@ -46,7 +46,7 @@ export function planRelease(session: HelmSession, verb: 'install' | 'upgrade'): 
   return plan
 }
 
-const servesGatewayApi = ({ cluster }: HelmSession): boolean => cluster.options.ingress
+const servesGatewayApi = ({ cluster }: HelmSession): boolean => cluster.options.ingress !== false
 
 /**
  * Creates placeholders for the CRDs of the Gateway API that a chart needs, because a platform that serves that API has

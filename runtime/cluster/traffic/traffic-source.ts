@@ -18,8 +18,11 @@ import {
   matchesHostname,
   resolveParents,
 } from '#machines/addons/ingress/gateway-api'
+import { isForLoadBalancer } from '#machines/addons/ingress/load-balancer'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#machines/addons/ingress/manifests'
+import { toRoutedRequest } from '#machines/addons/ingress/request'
 import { INGRESSES, type Ingress } from '#machines/addons/ingress/routing'
+import { buildRoutingCaches } from '#machines/addons/ingress/routing-caches'
 import { readResolverConfig } from '#machines/container/network/resolver'
 import { isSenderPod, toSenderPod } from '#machines/container/network/sender-finder'
 import type { TrafficInput } from '#machines/container/network/traffic'
@@ -31,7 +34,7 @@ import { isListedHost, isPublicName } from '#protocol/external-hosts'
 import type { ResolverConfig } from '#protocol/network'
 import { type ApiObject, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
 import { OUTSIDE_CLIENT_HOST } from '#protocol/packet'
-import { ROUTER_ADDRESS } from '#protocol/router'
+import { APPLICATION_LOAD_BALANCER_IP, ROUTER_ADDRESS } from '#protocol/router'
 import { containerActor } from '#protocol/workload'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
@@ -178,10 +181,13 @@ function adviseOnRuleWithoutHost(reader: ObjectReader, url: ParsedUrl): string |
 const takesEveryHost = ({ spec }: Ingress): boolean =>
   spec?.defaultBackend !== undefined || (spec?.rules ?? []).some(({ host, http }) => !host && http !== undefined)
 
+/** The resources of the Gateway API exist only if their CRDs do. */
+const createLister = (reader: ObjectReader) => (resource: string) =>
+  findResourceByName(reader.profile, resource) ? reader.list(resource) : []
+
 /** An HTTPRoute without hostnames takes only the hosts of its listeners. A missing Gateway may have any listener. */
 function hasParentFor(reader: ObjectReader, route: HttpRoute, host: string): boolean {
-  const list = (resource: string) => (findResourceByName(reader.profile, resource) ? reader.list(resource) : [])
-  return resolveParents(list, route).some((parent) => {
+  return resolveParents(createLister(reader), route).some((parent) => {
     if (parent.status !== 'accepted') return parent.status === 'missing'
     return parent.listeners.some((listener) => matchesHostname(getListenerHostname(listener), host))
   })
@@ -219,9 +225,16 @@ function findSenderPod(system: ActorSystem, pod: Pod): SenderPod | undefined {
   return container?.network && toSenderPod(container.network, readResolverConfig(container.shell.files))
 }
 
+function leadsToLoadBalancer({ reader, options }: TrafficCluster, url: ParsedUrl, proxyPort: number): boolean {
+  if (!options.ingress || !isWebPort(proxyPort)) return false
+  const { host, port, path, query } = url
+  const caches = withoutReportingReads(() => buildRoutingCaches(createLister(reader)))
+  return isForLoadBalancer(caches, toRoutedRequest({ host: `${host}:${port}`, path, query }, proxyPort))
+}
+
 /**
- * Stands in for public DNS: the name of a node or Service means its address, and any other the ingress controller. So
- * does the host of a route that is also the name of a Service.
+ * Stands in for public DNS: the name of a node or Service means its address, and any other the ingress controller or
+ * the cloud's load balancer for routes. So does the host of a route that is also the name of a Service.
  */
 function resolveOutsideDestination(cluster: TrafficCluster, url: ParsedUrl, namespace: string): Partial<TrafficSource> {
   const { host } = url
@@ -235,6 +248,8 @@ function resolveOutsideDestination(cluster: TrafficCluster, url: ParsedUrl, name
   const isRouted = cluster.options.ingress && isDeclaredHost(cluster.reader, host)
   const named = isRouted ? undefined : (findService(`${host}.${namespace}`) ?? findService(host))
   const port = named ? url.port : getProxyPort(cluster.reader, url)
+  if (named === undefined && leadsToLoadBalancer(cluster, url, port))
+    return { destination: { host: APPLICATION_LOAD_BALANCER_IP, port } }
   const service = named ?? findService(`${INGRESS_CONTROLLER_NAME}.${INGRESS_NAMESPACE}`)
   if (service === undefined)
     throw new UsageError(

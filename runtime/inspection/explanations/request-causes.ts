@@ -24,13 +24,12 @@ import { attachHistory } from './history.ts'
 import { findCreation, isServedBy, listOverloads } from './pods.ts'
 import { traceDenial } from './policies.ts'
 import { traceProxyLag } from './proxy-lag.ts'
+import { describePreStopProblem, describeUnusedPods, suggestPauseSeconds } from './route-delays.ts'
 import { findRouteLoss } from './routes.ts'
 import { type History, isIntent, mergeHistories, TraceSnapshot } from './trace-snapshot.ts'
 
 /** A request may be open for minutes in a busy cluster, and each instant costs a diagnosis. */
 const MAX_EXAMINED_STEPS = 50
-/** How long the suggested `preStop` hook sleeps. */
-const PRE_STOP_SECONDS = 5
 
 export interface RequestCause {
   /** The instant that `history` describes. */
@@ -73,22 +72,28 @@ function traceFailure(snapshot: TraceSnapshot, failure: RequestFailure): History
   const key = findKeyOfObjectId(snapshot.trace, failure.object ?? '')
   if (key === undefined) return undefined
   const object = snapshot.read(key)
-  if (object === undefined) return traceRemovedObject(snapshot, key)
+  if (object === undefined) return traceRemovedObject(snapshot, key, failure)
+  if (failure.route?.targetState === 'adding') {
+    const note = describeUnusedPods(failure.route, object.metadata.namespace)
+    return { changes: listEndpointChanges(snapshot, object as Service), notes: [note] }
+  }
   if (object.kind === 'Service') return traceEndpointLoss(snapshot, object as Service)
   if (object.kind === 'Node') return traceUnreachableNode(snapshot, object)
   const pod = object as Pod
-  return traceDenial(snapshot, failure) ?? traceServer(snapshot, pod) ?? traceTargetPort(snapshot, pod, failure)
+  return (
+    traceDenial(snapshot, failure) ?? traceServer(snapshot, pod, failure) ?? traceTargetPort(snapshot, pod, failure)
+  )
 }
 
 /** A pod that exits at once can be gone before the last request is sent to it, so its last version is examined. */
-function traceRemovedObject(snapshot: TraceSnapshot, key: string): History | undefined {
+function traceRemovedObject(snapshot: TraceSnapshot, key: string, failure: RequestFailure): History | undefined {
   const end = snapshot.findEnd(key)
   if (end === undefined) return undefined
   const getTimeMs = (step: number): number => snapshot.trace.steps[step]?.atMs ?? 0
-  const wouldHookHelp = getTimeMs(snapshot.step) - getTimeMs(end.step) < PRE_STOP_SECONDS * 1_000
+  const wouldHookHelp = getTimeMs(snapshot.step) - getTimeMs(end.step) < suggestPauseSeconds(failure.route) * 1_000
   const deleted = new TraceSnapshot(snapshot.trace, end.step)
   const object = deleted.read(key)
-  const notes = object?.kind === 'Pod' && wouldHookHelp ? [describeMissingPreStop(deleted, object as Pod)] : []
+  const notes = object?.kind === 'Pod' && wouldHookHelp ? [describePreStop(deleted, object as Pod, failure)] : []
   return { changes: [end], notes }
 }
 
@@ -117,7 +122,7 @@ function traceUnreachableNode(snapshot: TraceSnapshot, node: ApiObject): History
 }
 
 /** A pod's status lags behind its containers, and requests fail in just that time, so the containers come first. */
-function traceServer(snapshot: TraceSnapshot, pod: Pod): History | undefined {
+function traceServer(snapshot: TraceSnapshot, pod: Pod, failure: RequestFailure): History | undefined {
   const sidecars = pod.spec.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always') ?? []
   const stops = [...pod.spec.containers, ...sidecars]
     .map(({ name }) =>
@@ -132,18 +137,18 @@ function traceServer(snapshot: TraceSnapshot, pod: Pod): History | undefined {
     .filter(({ outage }) => outage?.kind !== 'partition')
   const history = toHistory([...stops, ...powerLosses, ...listOverloads(snapshot, pod)])
   if (history === undefined) return diagnoseWithHistory(snapshot, pod)
-  return { ...history, notes: [describeMissingPreStop(snapshot, pod)] }
+  return { ...history, notes: [describePreStop(snapshot, pod, failure)] }
 }
 
 const listServicesOf = (snapshot: TraceSnapshot, pod: Pod): Service[] =>
   snapshot.list('services', pod.metadata.namespace).filter((service) => isServedBy(snapshot, service, pod))
 
 /** A hook matters only if another pod could have taken the request. */
-function describeMissingPreStop(snapshot: TraceSnapshot, pod: Pod): string | undefined {
-  if (!isTerminating(pod) || pod.spec.containers.some(({ lifecycle }) => lifecycle?.preStop)) return undefined
+function describePreStop(snapshot: TraceSnapshot, pod: Pod, { route }: RequestFailure): string | undefined {
+  if (!isTerminating(pod)) return undefined
   const peers = listServicesOf(snapshot, pod).flatMap((service) => listSelectedPods(snapshot, service))
   if (!peers.some((peer) => isReady(peer) && !isTerminating(peer))) return undefined
-  return `${snapshot.getName(pod)} has no preStop hook, so it was stopped while requests were still sent to it. Add lifecycle: { preStop: { sleep: { seconds: ${PRE_STOP_SECONDS} } } } to its container`
+  return describePreStopProblem(snapshot.getName(pod), pod, route)
 }
 
 /** Finds the Service that forwards to the refused port, if the pod declares only other ports. */

@@ -64,7 +64,7 @@ interface Frame {
   readonly hosts: readonly string[]
 }
 
-/** The router's only children are kindnet's policy agent and its reflectors. */
+/** The only other actors in the router's process are kindnet's policy agent and its reflectors. */
 const isInPolicyAgent = ({ address, process }: TracedActor): boolean =>
   process === ROUTER_ADDRESS && address !== process
 

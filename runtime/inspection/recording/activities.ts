@@ -1,11 +1,14 @@
 /**
  * Recognizes the work that lies between two changes: scheduling, CRI calls, hooks, signals, failed probes and
- * reconciles, back-off, proxy rules, skipped runs and warnings. Sequence diagrams show it. Explanations do not, because it is a means and never
- * a cause.
+ * reconciles, back-off, proxy rules, the delays of routes, skipped runs and warnings. Sequence diagrams show it.
+ * Explanations do not, because it is a means and never a cause.
  */
 
 import { deepEqual } from '#base/collections/equality'
 import { formatDuration } from '#base/time/duration'
+import { describeAddDelay, describeRemoveDelay } from '#machines/addons/ingress/controller-messages'
+import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers'
+import type { RouteTargetInput, routeTargetMachine } from '#machines/addons/ingress/route-target'
 import type { containerMachine } from '#machines/container/container'
 import type { NodeFitExplanation } from '#machines/control-plane/kube-scheduler/explain'
 import type { SchedulerContext } from '#machines/control-plane/kube-scheduler/scheduling-cycle'
@@ -87,6 +90,8 @@ function listMachineActivities(
       const isForbidden = listEvents(record).some(({ reason }) => reason === 'JobAlreadyActive')
       return listSkippedRuns(record, snapshots, isForbidden)
     }
+    case 'route-target':
+      return listTargetDelays(record, context as RouteTargetInput)
     case 'netfilter':
       return before === undefined ? [] : listRuleChanges(before.context as NodeNetwork, context as NodeNetwork)
     default:
@@ -202,6 +207,28 @@ function listFailedProbe(record: TraceRecord, context: ProbeWorkerInput & ProbeS
   const label = `${context.kind} probe failed (${count} of ${failureThreshold})`
   const probe = { type: 'probe', key: getPodKey(context.pod), container: context.container.name } as const
   return [{ ...probe, label, detail, isFailure: true, isBelowThreshold: count < failureThreshold }]
+}
+
+/** Lists the start and the end of a delay with which the controller of a route follows a pod. */
+function listTargetDelays(
+  record: TraceRecord,
+  { controller: id, endpoint, addAfterMs, removeAfterMs }: RouteTargetInput,
+): Activity[] {
+  if (!endpoint.target?.startsWith('Pod/')) return []
+  const controller = { ...ROUTE_CONTROLLERS[id], addAfterMs, removeAfterMs }
+  const activity = { type: 'target', key: endpoint.target.replace('Pod/', 'pods/') } as const
+  if (addAfterMs > 0 && hasEntered<typeof routeTargetMachine>(record, 'adding'))
+    return [
+      { ...activity, label: 'gets no requests yet', detail: `${controller.name} ${describeAddDelay(controller)}` },
+    ]
+  if (removeAfterMs > 0 && hasEntered<typeof routeTargetMachine>(record, 'removing'))
+    return [
+      { ...activity, label: 'still gets requests', detail: `${controller.name} ${describeRemoveDelay(controller)}` },
+    ]
+  const { type } = record.event
+  if (type.startsWith('xstate.after.add delay')) return [{ ...activity, label: 'now gets requests' }]
+  const hasEndedDelay = removeAfterMs > 0 && type.startsWith('xstate.after.remove delay')
+  return hasEndedDelay ? [{ ...activity, label: 'gets no more requests' }] : []
 }
 
 const usesTerminatingEndpoints = ({ cluster, local, localReadyIps }: ServicePortInfo): boolean =>

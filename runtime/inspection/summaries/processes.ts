@@ -6,6 +6,7 @@
 
 import { groupToMap } from '#actor-model/base/collections'
 import { COMPONENTS, findComponentOfMachine } from '#machines/components'
+import { APPLICATION_LOAD_BALANCER_ADDRESS } from '#protocol/router'
 import { memoizeByTrace } from '../trace/memoize.ts'
 import type { ClusterTrace, TracedActor } from '../trace/trace.ts'
 
@@ -59,8 +60,10 @@ export const skipOpeningSteps = (trace: ClusterTrace, step: number): number =>
 export const getProgram = (address: string): string => address.split('/')[0] ?? ''
 
 /** Whether pictures leave a process out unless a fault targets it. */
-export const isPlumbingProcess = ({ program, machine, host }: TracedProcess): boolean =>
-  PLUMBING_PROGRAMS.has(program) || KERNEL_MACHINES.has(machine) || host === 'network'
+export function isPlumbingProcess({ address, program, machine, host }: TracedProcess): boolean {
+  if (address === APPLICATION_LOAD_BALANCER_ADDRESS) return false
+  return PLUMBING_PROGRAMS.has(program) || KERNEL_MACHINES.has(machine) || host === 'network'
+}
 
 /** Returns the addresses of the processes that a fault stops, pauses, crashes or impairs. */
 export const collectFaultTargets = memoizeByTrace(

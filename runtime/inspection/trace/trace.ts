@@ -451,6 +451,7 @@ export interface TracedActivity
     | 'probe'
     | 'back-off'
     | 'rules'
+    | 'target'
     | 'reconcile'
     | 'skip'
     | 'warning'

@@ -31,5 +31,10 @@ export function findMissingOperatorAssumption(
   const isIntended = (workload: Workload) => isIntendedWorkload(owner, selector, workload)
   const couldOwnPods = (object: ApiObject) => mayActIn(object, owner.metadata.namespace)
   if (!listCustomObjects(cluster).some(couldOwnPods) || listWorkloads(cluster).some(isIntended)) return undefined
-  return cluster.assumptions.find(({ feature }) => feature === 'operator')
+  return findUnrunOperatorAssumption(cluster)
 }
+
+/** The simulator serves a Gateway, but does not create the pods and the Service that its real controller would. */
+export const findUnrunOperatorAssumption = ({ assumptions }: ClusterView): SimulatorAssumption | undefined =>
+  assumptions.find(({ feature }) => feature === 'operator') ??
+  assumptions.find(({ feature }) => feature === 'gateway-status')

@@ -13,7 +13,7 @@ import { mayBeProvided } from '../change/references.ts'
 import { describeFailure, type FactOf, listFacts } from '../observation/facts.ts'
 import { getInput, isInitialDeployment, type Observation } from '../observation/observation.ts'
 import { findDenyingPolicy } from '../queries/objects.ts'
-import { findMissingOperatorAssumption, listCustomObjects } from '../queries/operators.ts'
+import { findMissingOperatorAssumption, findUnrunOperatorAssumption, listCustomObjects } from '../queries/operators.ts'
 import { findPortAssumption, findProgramAssumption, PROGRAM_ASSUMPTIONS } from '../queries/programs.ts'
 import { findBudgetsWithoutPods } from './replica-policies.ts'
 import { type Detection, defineRule, findBadReferences, type ObservationWithHarms } from './rule.ts'
@@ -271,7 +271,7 @@ function findOperatorAssumption(stuck: FactOf<'stuck'>): string | undefined {
       isNamedAfter(name, metadata.name) &&
       (metadata.namespace === undefined || namespaces.includes(metadata.namespace)),
   )
-  return hasOwner ? cluster.assumptions.find(({ feature }) => feature === 'operator')?.assumed : undefined
+  return hasOwner ? findUnrunOperatorAssumption(cluster)?.assumed : undefined
 }
 
 /** Detects the workloads that do not start because a call of their `dependsOn` fails, although no policy denies it. */

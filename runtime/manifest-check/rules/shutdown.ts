@@ -1,7 +1,7 @@
 /** Rules for problems during the termination of a pod. */
 import { parseOptionalTime } from '#base/time/time'
 import type { core, Pod } from '#protocol/objects'
-import { getArguments, listContainers } from '#runtime/cluster-state/queries/pod-templates'
+import { estimateSleepSeconds, getArguments, listContainers } from '#runtime/cluster-state/queries/pod-templates'
 import { declaresPort } from '#runtime/cluster-state/queries/ports'
 import type { WorkloadHistory } from '../observation/monitor.ts'
 import { listRequestsTo, type Observation } from '../observation/observation.ts'
@@ -90,13 +90,6 @@ function wasPreStopHookKilled(cluster: ClusterView, { metadata, spec }: Pod, { n
   if (killing === undefined || failure === undefined) return false
   const elapsedMs = parseOptionalTime(failure.lastTimestamp) - parseOptionalTime(killing.lastTimestamp)
   return elapsedMs >= 1_000 * (spec.terminationGracePeriodSeconds ?? 0)
-}
-
-/** Estimates how long a preStop hook sleeps, in order to suggest a grace period. */
-function estimateSleepSeconds({ lifecycle }: core.Container): number {
-  const { sleep, exec } = lifecycle?.preStop ?? {}
-  const sleeps = [...(exec?.command ?? []).join(' ').matchAll(/\bsleep\s+(\d+)(m?)/g)]
-  return sleep?.seconds ?? sleeps.reduce((sum, [, count, unit]) => sum + Number(count) * (unit ? 60 : 1), 0)
 }
 
 function findCutOffHooks({ after, description }: Observation, { deleted }: WorkloadHistory) {

@@ -124,7 +124,7 @@ const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
   './node': {
     subject: nodeLibrary,
     rows: {
-      loadConfig: ['.'],
+      loadConfig: ['.', options()],
       loadManifests: ['k8s/', options()],
       loadProgram: ['server.js', options()],
       startServer: [options()],

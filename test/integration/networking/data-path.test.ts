@@ -309,6 +309,6 @@ test.each<ClusterOptions>([{}, { cloud: 'aws' }])(
     cluster.run('40s')
     expect([traffic.outages, Object.keys(traffic.servers).length]).toEqual([[], 2])
     expect(cluster.get('ingress', 'web')).toMatchObject({ status: { loadBalancer: { ingress: [{}] } } })
-    expect(cluster.assumptions).toEqual([])
+    expect(cluster.assumptions).toMatchObject([{ feature: 'ingress-class' }])
   },
 )

@@ -23,7 +23,7 @@ export const NETWORK_POLICY_GAPS = {
   'policy-peer': {
     category: 'assumed',
     assumed:
-      "The simulator allowed a connection because it assumed that this NetworkPolicy rule is meant for your cluster's ingress controller, DNS, API server, nodes, pod range or external hosts. Those have other names, addresses or ports in the simulation. If the rule does not match them on your cluster, the connection is denied there.",
+      "The simulator allowed a connection because it assumed that this NetworkPolicy rule is meant for your cluster's ingress controller, load balancer, DNS, API server, nodes, pod range or external hosts. Those have other names, addresses or ports in the simulation. If the rule does not match them on your cluster, the connection is denied there.",
     override:
       "Check the rule's selectors, addresses and ports against your cluster. If the rule is meant for other pods, add those pods to your manifests.",
   },

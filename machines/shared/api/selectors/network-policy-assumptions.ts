@@ -25,6 +25,7 @@ import { formatLabelSelector, matchesLabelSelector } from './selector.ts'
 type Label = readonly [key: string, value: string]
 export type PlatformPeer =
   | 'ingress proxy'
+  | 'cloud load balancer'
   | 'cluster DNS'
   | 'API server'
   | 'API server as a client'
@@ -92,6 +93,7 @@ export function findPlatformPeer(flow: PolicyFlow, direction: PolicyDirection): 
 
 function findPlatformSource({ standIn, source, sourceIp }: PolicyFlow): PlatformPeer {
   if (standIn === 'proxy') return 'ingress proxy'
+  if (standIn === 'load-balancer') return 'cloud load balancer'
   if (standIn === 'webhook-client') return 'API server as a client'
   if (source !== undefined) return 'pod'
   return isPrivateIp(sourceIp) ? 'node' : 'outside client'
@@ -203,6 +205,7 @@ function mayContain(
   const firstIp = getIndexedIp(range, 0)
   switch (target) {
     case 'ingress proxy':
+    case 'cloud load balancer':
     case 'API server':
     case 'external host':
       return true

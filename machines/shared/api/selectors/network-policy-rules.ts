@@ -15,7 +15,7 @@ export interface PolicyFlow extends Connection {
   readonly source: PodIdentity | undefined
   readonly destination: PodIdentity | undefined
   /** Set if the source, or its address, exists only in the simulation. */
-  readonly standIn: 'default-client' | 'proxy' | 'webhook-client' | undefined
+  readonly standIn: 'default-client' | 'proxy' | 'load-balancer' | 'webhook-client' | undefined
   /** See `Packet.gateway`. */
   readonly gateway?: string | undefined
   readonly clusterCIDR: string

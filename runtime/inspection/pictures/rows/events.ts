@@ -124,12 +124,21 @@ export const listSequenceEvents = memoizeByTrace((trace): readonly SequenceEvent
     skippedRuns.add(run)
     return true
   }
+  const targetLabels = new Map<string, string>()
+  // Each replica of the ingress controller follows a pod, and does so for each route to that pod.
+  const isNewTargetState = ({ topic, key, label }: SequenceEvent): boolean => {
+    if (topic !== 'target') return true
+    const isNewLabel = targetLabels.get(key) !== label
+    targetLabels.set(key, label)
+    return isNewLabel
+  }
   // A signal precedes the exit that it causes in the same step.
   const rank = ({ topic }: SequenceEvent): number => (topic === 'signal' ? 0 : 1)
   return [...listRequests(trace, others), ...activities.map(omitRepeatedReason)]
     .sort((a, b) => a.step - b.step || rank(a) - rank(b))
     .filter(isNew)
     .filter(isNewSkip)
+    .filter(isNewTargetState)
     .map((event) => markFailure(trace, event))
     .map(createNameMasker(trace))
 })

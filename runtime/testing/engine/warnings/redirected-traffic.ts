@@ -2,6 +2,7 @@
  * Warns of traffic that has succeeded without reaching a backend, because the ingress proxy redirected every request,
  * as from HTTP to HTTPS. "No request fails" would then hold even if the application were down.
  */
+import { LOAD_BALANCER_NETWORK } from '#machines/addons/ingress/load-balancer'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#machines/addons/ingress/manifests'
 import { HTTPS_REDIRECT_SUFFIX } from '#machines/addons/ingress/request'
 import { getRequestedHost } from '#machines/container/network/request-names'
@@ -16,7 +17,8 @@ const HTTP_ADVICE = 'send the traffic to the URL that the redirect leads to, suc
 const HTTPS_ADVICE =
   "if the redirect is meant only for HTTP, attach the application's route, and not the redirect, to a listener with the protocol HTTPS. Otherwise, send the traffic to the URL that the redirect leads to."
 
-const isProxy = (server: string): boolean => server.startsWith(`${INGRESS_NAMESPACE}/${INGRESS_CONTROLLER_NAME}-`)
+const isProxy = (server: string): boolean =>
+  server === LOAD_BALANCER_NETWORK.pod || server.startsWith(`${INGRESS_NAMESPACE}/${INGRESS_CONTROLLER_NAME}-`)
 
 export function monitorRedirectedTraffic({ cluster, diagnostics }: RunContext): Monitor {
   return {

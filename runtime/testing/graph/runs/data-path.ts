@@ -47,6 +47,21 @@ metadata: { name: web }
 spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }
 `
 
+const CLOUD_ROUTE = `
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: { name: cloud }
+spec: { gatewayClassName: alb, listeners: [{ name: http, port: 80, protocol: HTTP }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: cloud }
+spec:
+  parentRefs: [{ name: cloud }]
+  hostnames: [cloud.example.com]
+  rules: [{ backendRefs: [{ name: web, port: 80 }], timeouts: { request: 1s } }]
+`
+
 /** Sends sample traffic that covers success, drops, DNS failures, an Ingress, an RBAC denial and a replaced sender. */
 export function runDataPathScenario(cluster: Cluster): void {
   cluster.apply(SAMPLE_MANIFESTS)
@@ -59,7 +74,27 @@ export function runDataPathScenario(cluster: Cluster): void {
   cluster.run('10s')
   // The ingress controller gives up on a server after a minute.
   cluster.faults.inject({ kind: 'pause', pods: 'pod/web' })
-  cluster.request('http://shop.example.com', { from: 'outside', timeout: '70s' })
+  cluster.traffic('http://shop.example.com', { from: 'outside', requests: 1, timeout: '70s' })
+  runLoadBalancer(cluster)
+}
+
+/**
+ * An ALB gets its first request, which times out. Then it follows a pod that leaves its Service and comes back: at
+ * once, and after it was dropped. This takes over a minute.
+ */
+function runLoadBalancer(cluster: Cluster): void {
+  cluster.apply(CLOUD_ROUTE)
+  cluster.request('http://cloud.example.com', { from: 'outside' })
+  for (const [away, back] of [
+    ['3s', '3s'],
+    ['15s', '3s'],
+    ['3s', '40s'],
+  ] as const) {
+    cluster.kubectl('label pod web app-')
+    cluster.run(away)
+    cluster.kubectl('label pod web app=web')
+    cluster.run(back)
+  }
 }
 
 /** Traffic loses its sender with the sender's node, and is stopped. */

@@ -63,7 +63,8 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
     run: runLaggingControllersScenario,
   },
   {
-    machines: /^(?!cloud|cluster-autoscaler|csi|cni|logging|kwok|metrics|etcd)/,
+    // This run would reach all states of the router, but few of its transitions.
+    machines: /^(?!cloud|cluster-autoscaler|csi|cni|logging|kwok|metrics|etcd|.*\/router$)/,
     options: { nodes: 2 },
     run: runRolloutsScenario,
   },
@@ -78,7 +79,7 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
     run: runApiRequestsScenario,
   },
   {
-    machines: /traffic|sender|network-client|router|ingress|cpu-scheduler/,
+    machines: /traffic|sender|network-client|router|ingress|route-target|cpu-scheduler/,
     options: { nodes: 1, ingress: true },
     run: runDataPathScenario,
   },

@@ -51,6 +51,22 @@ const WAIT_FOR_DATABASE = {
 const denyAll = (...ingress: object[]) =>
   createObject('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec: { podSelector: {}, ingress } })
 
+/** An application whose pods pause for that long, behind an Ingress of that class. */
+const behind = (ingressClassName: string, seconds?: number) => [
+  createApp({
+    container: { lifecycle: seconds && { preStop: { sleep: { seconds } } } },
+    pod: { terminationGracePeriodSeconds: (seconds ?? 0) + 30 },
+  }),
+  createService(),
+  createIngress({ ingressClassName, rules: [toRule('shop.example.com')] }),
+]
+const GATED_NAMESPACE = {
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name: 'shop', labels: { 'elbv2.k8s.aws/pod-readiness-gate-inject': 'enabled' } },
+}
+const SHOP_URL = 'http://shop.example.com/'
+
 type Row = readonly [title: string, objects: readonly object[], url?: string]
 
 const GREEN: readonly Row[] = [
@@ -68,7 +84,14 @@ const GREEN: readonly Row[] = [
     'http://web.shop:80/',
   ],
   ['a NetworkPolicy that refuses the client', [createApp({ spec: RECREATE }), createService(), denyAll()]],
+  ["AWS's advice for an ALB", [GATED_NAMESPACE, ...behind('alb', 10)], SHOP_URL],
   ...soakRows<Row>(
+    ['a pause behind Traefik', behind('traefik', 5), SHOP_URL],
+    ["a pause behind OpenShift's router", behind('openshift-default', 7), SHOP_URL],
+    ['a pause behind Istio', behind('istio', 5), SHOP_URL],
+    ['a pause behind Contour', behind('contour', 5), SHOP_URL],
+    ["Google's advice for GKE", behind('gce', 120), SHOP_URL],
+    ["Microsoft's advice for Application Gateway", behind('azure-application-gateway', 90), SHOP_URL],
     ['no Service', [createApp({ spec: { replicas: 1 } })]],
     ['a StatefulSet without a Service', [createApp({ kind: 'StatefulSet' })]],
     ['a StatefulSet with a route', [createApp({ kind: 'StatefulSet' }), ...ROUTED], 'http://shop.example.com/'],
@@ -122,7 +145,11 @@ const GREEN: readonly Row[] = [
     [
       'an ALB on AWS, and a shared file system',
       [
-        createApp(WITH_CLAIM),
+        GATED_NAMESPACE,
+        createApp({
+          ...WITH_CLAIM,
+          container: { ...WITH_CLAIM.container, lifecycle: { preStop: { sleep: { seconds: 10 } } } },
+        }),
         createClaim({ accessModes: ['ReadWriteMany'], storageClassName: 'efs-sc' }),
         createService(),
         createIngress({ ingressClassName: 'alb', rules: [toRule(undefined, '/*')] }),
@@ -134,6 +161,8 @@ const GREEN: readonly Row[] = [
       [
         createApp({
           pod: { nodeSelector: { 'cloud.google.com/gke-nodepool': 'web', 'node.kubernetes.io/instance-type': 'n2' } },
+          // On Google's cloud, an Ingress without a class belongs to GKE's load balancer, which needs a longer pause.
+          container: { lifecycle: { preStop: { sleep: { seconds: 20 } } } },
         }),
         ...ROUTED,
       ],
@@ -281,7 +310,27 @@ test.each<RedRow>([
     /rollout/,
     /no request fails.*wbe/,
   ],
+  [
+    'a pause that is too short for an ALB',
+    [GATED_NAMESPACE, ...behind('alb', 5)],
+    /rollout/,
+    /pauses for only 5s, but an AWS ALB .*seconds: 10 .*AWS advises/,
+  ],
+  [
+    'an ALB without a readiness gate',
+    behind('alb', 10),
+    /rollout/,
+    /pod-readiness-gate-inject: enabled on Namespace shop/,
+  ],
   ...soakRows<RedRow>(
+    ['no pause behind Traefik', behind('traefik'), /rollout/, /no preStop hook.*seconds: 5 /],
+    ['no pause behind GKE', behind('gce'), /rollout/, /no preStop hook.*seconds: 120 /],
+    [
+      'no pause behind Application Gateway',
+      behind('azure-application-gateway'),
+      /rollout/,
+      /no preStop hook.*seconds: 90 /,
+    ],
     [
       'one replica without a preStop hook',
       [createApp({ spec: { replicas: 1 }, container: NO_HOOK }), createService()],

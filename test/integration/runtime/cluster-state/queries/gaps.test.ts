@@ -244,9 +244,12 @@ test.each([
   ['CiliumNetworkPolicy', ['unenforced-policy'], 'cilium.io', 'ciliumnetworkpolicies'],
   ['AdminNetworkPolicy', ['unenforced-policy'], 'policy.networking.k8s.io', 'adminnetworkpolicies'],
   ['GRPCRoute', ['route-kind'], 'gateway.networking.k8s.io', 'grpcroutes'],
-  ['HTTPRoute', [], 'gateway.networking.k8s.io', 'httproutes'],
 ])('a %s assumes %j', (kind, features, group, plural) => {
   expect(deploy(customObject(group, kind, plural))).toEqual([...features, 'operator'])
+})
+
+test('an HTTPRoute assumes no operator, because the ingress controller acts on it', () => {
+  expect(deploy(customObject('gateway.networking.k8s.io', 'HTTPRoute', 'httproutes'))).toEqual([])
 })
 
 test.each([

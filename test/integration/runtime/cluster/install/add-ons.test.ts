@@ -62,7 +62,7 @@ const toIngress = (fields: string) =>
 
 test.each([
   ['an Ingress of another class', toIngress('ingressClassName: traefik,'), true],
-  ['an HTTPRoute', object('gateway.networking.k8s.io/v1', 'HTTPRoute', 'parentRefs: [{ name: edge }]'), true],
+  ['an Ingress without a class', toIngress(''), true],
   ['an Ingress of ingress-nginx', toIngress('ingressClassName: nginx,'), false],
 ])('for %s, a pass prints that retries are assumed, even without a request', (_, manifests, isShown) => {
   const cluster = createCluster({ nodes: 1, manifests })

@@ -1,7 +1,6 @@
 /** The expected values are facts of the Gateway API's specification and of its core conformance tests. */
 import { describe, expect, test } from 'vitest'
 import { GATEWAYS, HTTP_ROUTES, REFERENCE_GRANTS } from '#machines/addons/ingress/gateway-api'
-import { listUnmodelledRouteFields } from '#machines/addons/ingress/http-routing'
 import { toRoutedRequest } from '#machines/addons/ingress/request'
 import { createService, type Stored, sendRequest, store } from './fixtures.ts'
 
@@ -131,13 +130,6 @@ describe('matches and precedence', () => {
     expect(listAnswers([EDGE, created('a', 2025), created('c', 2024), created('b', 2024)], 'x.io')).toEqual(['app/b'])
     expect(send([to('c'), to('a')])).toBe('app/c')
   })
-  test('only a match that cannot be evaluated is unmodelled', () => {
-    const rules = [to('a', header), to('a', {}, path('/(?!a)', 'RegularExpression')), to('a', path('/', 'Prefix'))]
-    expect(listUnmodelledRouteFields(route('a', { rules })[1])).toEqual([
-      'spec.rules[1].matches',
-      'spec.rules[2].matches',
-    ])
-  })
 })
 
 describe('URLRewrite', () => {
@@ -156,14 +148,38 @@ describe('URLRewrite', () => {
     const rules = [{ ...to('a', path(prefix)), filters: [other, rewrite({ path: modifier })] }]
     expect(sendRequest([route('a', { rules })], `x.io${requested}`).payload).toMatchObject({ path: expected })
   })
-  test('a new host name and other filters are unmodelled', () => {
-    const rules = [[rewrite({ path: {} })], [rewrite({ hostname: 'y.io' })], [rewrite(null), other]].map((filters) => ({
-      filters,
-    }))
-    expect(listUnmodelledRouteFields(route('a', { rules })[1])).toEqual([
-      'spec.rules[1].filters',
-      'spec.rules[2].filters',
-    ])
+})
+
+describe('the Location of a redirect', () => {
+  const listeners = [HTTP, HTTPS, { ...HTTP, name: 'admin', port: 8080 }]
+  function locate(edge: Stored, url: string, requestRedirect: object) {
+    const rules = [{ matches: [path('/old')], filters: [{ type: 'RequestRedirect', requestRedirect }] }]
+    return sendRequest([edge, route('a', { rules })], url).headers?.['location']
+  }
+  test.each([
+    ['x.io/old?q=1', { scheme: 'https' }, 'https://x.io/old?q=1'],
+    ['x.io/old', { hostname: 'y.io' }, 'http://y.io/old'],
+    ['https://x.io/old', { hostname: 'y.io' }, 'https://y.io/old'],
+    ['https://x.io/old', { scheme: 'http' }, 'http://x.io/old'],
+    ['x.io:8080/old', { hostname: 'y.io' }, 'http://y.io:8080/old'],
+    ['x.io:8080/old', { scheme: 'http' }, 'http://x.io/old'],
+    ['x.io:8080/old', { port: 80 }, 'http://x.io/old'],
+    ['x.io/old', { port: 443 }, 'http://x.io:443/old'],
+    ['x.io/old', { scheme: 'https', port: 443 }, 'https://x.io/old'],
+    ['x.io/old', { scheme: 'https', port: 8443 }, 'https://x.io:8443/old'],
+    ['x.io/old/a?q=1', { path: { replacePrefixMatch: '/new' } }, 'http://x.io/new/a?q=1'],
+    ['x.io/old/a', { path: { replacePrefixMatch: '/' } }, 'http://x.io/a'],
+    ['x.io/old/a', { path: { replaceFullPath: '/new' } }, 'http://x.io/new'],
+  ])('%s with %j leads to %s', (url, filter, expected) => {
+    expect(locate(gateway(listeners), url, filter)).toBe(expected)
+  })
+  test.each([
+    ['envoy', 'x.io/old', 'http://y.io:8000/old'],
+    ['envoy', 'https://x.io/old', 'https://y.io/old'],
+    ['traefik', 'x.io/old', 'http://y.io/old'],
+  ])('if the only listener of %s is HTTP on 8000, %s leads to %s', (gatewayClassName, url, expected) => {
+    const edge = store(GATEWAYS, 'app/edge', { spec: { gatewayClassName, listeners: [{ ...HTTP, port: 8000 }] } })
+    expect(locate(edge, url, { hostname: 'y.io' })).toBe(expected)
   })
 })
 

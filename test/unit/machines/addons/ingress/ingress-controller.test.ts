@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
+import type { EventObject } from 'xstate'
 import { SortedMap } from '#actor-model/base/sorted-map'
 import { ingressControllerMachine } from '#machines/addons/ingress/ingress-controller'
 import type { Packet } from '#protocol/packet'
+import { APPLICATION_LOAD_BALANCER_ADDRESS } from '#protocol/router'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { createTestPacket, findSentEvent, getPacketOutcome } from '#test/support/packets'
 
@@ -28,7 +30,7 @@ const start = (spec: object = {}, status = {}) =>
     .on(
       changed('services', {
         'a/web': { metadata: { namespace: 'a', name: 'web' }, spec: { ports: [{ port: 80 }] } },
-        'ingress-nginx/ingress-nginx-controller': { spec: { clusterIP: '10.96.0.5' } },
+        'ingress-nginx/ingress-nginx-controller': { metadata: {}, spec: { clusterIP: '10.96.0.5' } },
       }),
     )
     .on(
@@ -95,6 +97,32 @@ test.each([
   })
   expect(findSentEvent<Packet>(closed.on(data), 'packet')).toHaveProperty('payload.message.type', 'socket.reset')
 })
+test('the load balancer holds a packet until it has read all that a route may depend on', () => {
+  const input = { apiserver: 'kube-apiserver/cp-1', network: {} }
+  const packet = createTestPacket('')
+  let step = startMachine(ingressControllerMachine, input, APPLICATION_LOAD_BALANCER_ADDRESS).on(packet)
+  for (const resource of [
+    'ingresses.networking.k8s.io',
+    'services',
+    'endpointslices.discovery.k8s.io',
+    'ingressclasses.networking.k8s.io',
+    'namespaces',
+  ]) {
+    step = step.on(changed(resource, {}))
+    expect(step.effectsOfType('send')).toEqual([])
+  }
+  expect(step.on(changed('customresourcedefinitions.apiextensions.k8s.io', {})).effectsOfType('send')).toMatchObject([
+    { to: APPLICATION_LOAD_BALANCER_ADDRESS, event: packet },
+  ])
+})
+test.each([
+  ['alb', 1],
+  ['traefik', 0],
+])('the class %s asks for the load balancer %i times', (ingressClassName, count) => {
+  const first = start({ ingressClassName })
+  const sent = [first, first.on(changed('namespaces', {}))].flatMap((step) => step.effectsOfType('send'))
+  expect(sent.filter(({ event }) => event.type === 'loadBalancer.needed')).toHaveLength(count)
+})
 test('repeats the status update until the cache shows it', () => {
   expect(start().after('status sync period').effectsOfType('call')).toMatchObject([
     { event: { body: { status: { loadBalancer: { ingress: [{ ip: '10.96.0.5' }] } } } } },
@@ -123,5 +151,47 @@ test('TLS is an ordinary assumption', () => {
   const ingress = { metadata, spec: { tls: [{ secretName: 'web' }], rules: [rule('web', '/', 'Prefix', 'web')] } }
   const step = start().on(changed('ingresses.networking.k8s.io', { 'a/shop': ingress }))
   expect(step.effectsOfType('note')).toMatchObject([{ topic: 'tls' }])
+})
+function sendWithTimeouts(timeouts: object, message = {}) {
+  const rule = { backendRefs: [{ name: 'web', port: 80 }], timeouts, retry: { attempts: 1 } }
+  const route = { metadata, spec: { parentRefs: [{ name: 'edge' }], rules: [rule] } }
+  return start()
+    .on(changed('httproutes.gateway.networking.k8s.io', { 'a/shop': route }))
+    .on(createTestPacket('', 80, { kind: 'http', host: 'b.io', path: '/', ...message }))
+}
+test("a rule's request timeout spans the retries, and ends a request only once", () => {
+  const first = sendWithTimeouts({ request: '3s', backendRequest: '2s' })
+  const timers = first.effectsOfType('setTimer')
+  expect(timers).toMatchObject([{ afterMs: 2_000 }, { afterMs: 3_000 }])
+  const [tryTimeout, requestTimeout] = timers.map(({ event }) => event) as [EventObject, EventObject]
+  const second = first.on(tryTimeout)
+  expect(second.effectsOfType('setTimer')).toMatchObject([{ afterMs: 2_000 }])
+  const expired = second.on(requestTimeout)
+  expect(getPacketOutcome(expired)).toMatchObject({
+    status: 504,
+    cause: { reason: expect.stringContaining('allows only 3s (spec.rules[0].timeouts.request)') },
+  })
+  expect(getPacketOutcome(expired.on(requestTimeout))).toBeUndefined()
+})
+test("reports that a rule's timeouts do not cut off a stream", () => {
+  const peer = { process: 'client', socket: 7, ip: '10.0.0.9', port: 80 }
+  const first = sendWithTimeouts({ request: '3s' }, { peer })
+  const outcome = { kind: 'response', status: 200, peer: { ...peer, process: 'server' } }
+  const open = first.on({ type: 'packet.reply', packet: findSentEvent<Packet>(first, 'packet'), outcome })
+  expect(open.effectsOfType('note')).toMatchObject([{ topic: 'ingress-feature', value: { detail: 'a stream' } }])
+})
+test('a withdrawn endpoint gets requests until its target reports its removal', () => {
+  const serving = start({ ingressClassName: 'traefik' })
+  const [first] = serving.effectsOfType('spawn')
+  const slice = { metadata, ports: [{ port: 8080 }], endpoints: [{ addresses: ['10.0.0.2'] }] }
+  const withdrawn = serving.on(changed('endpointslices.discovery.k8s.io', { 'a/web': slice }))
+  expect(withdrawn.effectsOfType('send')).toMatchObject([{ to: first?.address, event: { type: 'endpoint.withdrawn' } }])
+  const { group } = first?.input as { group: string }
+  const removed = withdrawn.on({ type: 'target.changed', group, state: 'removed' }, { from: first?.address ?? '' })
+  const destinations = [withdrawn, removed].map(
+    (each) => findSentEvent<Packet>(each.on(createTestPacket('')), 'packet').destinationIp,
+  )
+  expect(destinations).toEqual(['10.0.0.1', '10.0.0.2'])
+  expect(removed.on(changed('ingresses.networking.k8s.io', {})).effectsOfType('stop')).toHaveLength(1)
 })
 expectFullCoverage(ingressControllerMachine)

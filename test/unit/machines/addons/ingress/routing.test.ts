@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { findAnnotationGap } from '#machines/addons/ingress/ingress-paths'
 import { INGRESS_CLASSES, INGRESSES, isIngressBackendPort } from '#machines/addons/ingress/routing'
 import { createService, sendRequest, store } from './fixtures.ts'
 
@@ -47,11 +46,8 @@ test.each([
   ['nginx-plus', true],
   ['traefik', true],
 ])('the class %s is served, with an assumption: %s', (className, isAssumed) => {
-  const assumptions = isAssumed ? [`ingress-class Ingress/app/a spec.ingressClassName ${className}`] : []
-  expect(sendRequest([...CLASSES, ingress('a', '/', { className })], 'x.io')).toMatchObject({
-    answer: 'app/a',
-    assumptions,
-  })
+  const { answer, classAssumption } = sendRequest([...CLASSES, ingress('a', '/', { className })], 'x.io')
+  expect([answer, classAssumption !== undefined]).toEqual(['app/a', isAssumed])
 })
 
 test.each<[string, IngressOptions, string, string]>([
@@ -176,28 +172,11 @@ test.each([
 })
 
 test.each([
-  ['rewrite-target', '/v1/$1', undefined],
-  ['rewrite-target', '/$host', 'ingress-feature'],
-  ['rewrite-target', '/?q=$1', 'ingress-feature'],
-  ['rewrite-target', 'https://y.io/', 'ingress-feature'],
-  ['use-regex', 'true', undefined],
-  ['app-root', '/a', 'ingress-feature'],
-  ['ssl-passthrough', 'true', 'ingress-feature'],
-  ['ssl-redirect', 'true', 'tls'],
-  ['proxy-body-size', '0', 'ingress-size'],
-  ['proxy-buffering', 'off', 'ingress-feature'],
-  ['backend-protocol', 'HTTPS', 'tls'],
-  ['backend-protocol', 'GRPC', 'ingress-feature'],
-  ['proxy-read-timeout', '5', 'ingress-feature'],
-])('the annotation %s: %s is reported as %s', (name, value, expected) => {
-  expect(findAnnotationGap(`nginx.ingress.kubernetes.io/${name}`, value)).toBe(expected)
-})
-
-test.each([
-  ['/*', ['ingress-class Ingress/app/a spec.ingressClassName <none>']],
-  ['/', []],
-])('the path %s without a class assumes %j', (path, assumptions) => {
-  expect(sendRequest([ingress('a', path)], 'x.io/p')).toMatchObject({ answer: 'app/a', assumptions })
+  ['/*', 'an unknown controller'],
+  ['/', 'ingress-nginx'],
+])('the path %s without a class assumes %s', (path, name) => {
+  const classAssumption = expect.stringContaining(`no class: taken for ${name}`)
+  expect(sendRequest([ingress('a', path)], 'x.io/p')).toMatchObject({ answer: 'app/a', classAssumption })
 })
 
 test.each([

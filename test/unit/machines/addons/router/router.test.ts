@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { routerMachine } from '#machines/addons/router/router'
+import { APPLICATION_LOAD_BALANCER_ADDRESS, APPLICATION_LOAD_BALANCER_IP } from '#protocol/router'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { createTestPacket, getPacketOutcome } from '#test/support/packets'
 
@@ -40,6 +41,25 @@ test('starts the policy agent once, and tells it of the nodes', () => {
   expect(router.after('route propagation time').effectsOfType('send').at(-1)?.event).toEqual({
     type: 'nodes.announced',
     nodes,
+  })
+})
+describe("the cloud's load balancer for routes", () => {
+  const loadBalancer = { address: APPLICATION_LOAD_BALANCER_ADDRESS, machine: 'ingress-controller', input: {} }
+  const router = () =>
+    startMachine(routerMachine, { internalCIDRs: [], externalHosts: [], staticRoutes: [], loadBalancer })
+
+  test.each([{ type: 'loadBalancer.needed' }, createTestPacket(APPLICATION_LOAD_BALANCER_IP, 443)])(
+    'is started by $type',
+    (event) => {
+      expect(router().effects).toEqual([])
+      expect(router().on(event).effectsOfType('spawn')).toMatchObject([{ ...loadBalancer, unlessRunning: true }])
+    },
+  )
+  test.each([
+    [80, 'pending'],
+    [8080, 'dropped'],
+  ])('a packet for its port %i is %s', (port, kind) => {
+    expect(getPacketOutcome(router().on(createTestPacket(APPLICATION_LOAD_BALANCER_IP, port)))?.kind).toBe(kind)
   })
 })
 expectFullCoverage(routerMachine)

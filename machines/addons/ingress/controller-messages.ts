@@ -1,0 +1,53 @@
+/** Says how a route's controller behaves: in the assumption `ingress-class`, and in the reason of a failed request. */
+import { formatDuration } from '#base/time/duration'
+import type { FailureCause, RouteFailure } from '#protocol/packet'
+import { hasDelay, ROUTE_CONTROLLERS, type RouteController } from './controllers.ts'
+
+type DelayName = 'addAfterMs' | 'removeAfterMs'
+
+/** For example `8s (an assumed delay)`. */
+function formatDelay(controller: RouteController, name: DelayName): string {
+  const row = ROUTE_CONTROLLERS[controller.id]
+  const delay = formatDuration(controller[name])
+  if (controller[name] !== row[name]) return `${delay} (as the option ingress says)`
+  return row.evidence === 'assumed' ? `${delay} (an assumed delay)` : delay
+}
+
+export const describeAddDelay = (controller: RouteController): string =>
+  `uses a new pod only after ${formatDelay(controller, 'addAfterMs')}`
+export const describeRemoveDelay = (controller: RouteController): string =>
+  `uses a removed pod for another ${formatDelay(controller, 'removeAfterMs')}`
+const describeTries = ({ tries }: RouteController): string =>
+  tries === 1 ? 'does not retry' : `makes up to ${tries} tries`
+
+/** For example `taken for Traefik, which uses a removed pod for another 2s, and does not retry`. */
+export function describeController(controller: RouteController): string {
+  const { id, name, addAfterMs, removeAfterMs, advice } = controller
+  const traits = [
+    ...(addAfterMs > 0 ? [describeAddDelay(controller) + (id === 'alb' ? ' unless it has a readiness gate' : '')] : []),
+    ...(removeAfterMs > 0 ? [describeRemoveDelay(controller)] : []),
+  ]
+  const delays = traits.length > 0 ? `${traits.join(', ')}, and ` : ''
+  return `taken for ${name}, which ${delays}by default ${describeTries(controller)}${advice ? `. ${advice}` : ''}`
+}
+
+/** Adds to the cause of a failure what the controller had to do with it. */
+export function blameController(
+  cause: FailureCause,
+  controller: RouteController,
+  target: Pick<RouteFailure, 'targetState' | 'port'>,
+): FailureCause {
+  const { id, name, removeAfterMs } = controller
+  // A server that waits for a dependency is no matter of its proxy, and ingress-nginx adds no cause of its own.
+  if (cause.dependency !== undefined || (id === 'ingress-nginx' && !hasDelay(controller))) return cause
+  const traits: Record<RouteFailure['targetState'], string> = {
+    adding: describeAddDelay(controller),
+    'in-use': describeTries(controller),
+    removing: `${describeRemoveDelay(controller)}, and ${describeTries(controller)}`,
+  }
+  return {
+    ...cause,
+    reason: `${cause.reason}; the simulator took the route's controller for ${name}, which ${traits[target.targetState]}`,
+    route: { controller: id, addAfterMs: controller.addAfterMs, removeAfterMs, ...target },
+  }
+}

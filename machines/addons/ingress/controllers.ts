@@ -1,0 +1,189 @@
+/**
+ * The table of controllers. One proxy serves every Ingress and HTTPRoute, and treats each as its own controller would.
+ * Controllers differ in how soon they notice a change of endpoints, and in whether they try a request again.
+ *
+ * For example, `findController(['traefik.io/ingress-controller'])` returns Traefik's row, by which a removed pod still
+ * gets requests for two seconds, and a request is tried once. So a pod without a `preStop` hook loses requests.
+ */
+
+/** The names of the rows, which the option `ingress.controller` takes. */
+export const ROUTE_CONTROLLER_IDS = [
+  'ingress-nginx',
+  'traefik',
+  'openshift',
+  'istio',
+  'envoy',
+  'alb',
+  'gke',
+  'application-gateway',
+] as const
+export type RouteControllerId = (typeof ROUTE_CONTROLLER_IDS)[number]
+
+/** How a controller treats the requests of a route. */
+export interface RouteController {
+  readonly id: RouteControllerId | 'unknown'
+  /** The name in a sentence, such as "an AWS ALB". */
+  readonly name: string
+  /** How long a new endpoint gets no requests. */
+  readonly addAfterMs: number
+  /** How long a removed endpoint still gets requests. */
+  readonly removeAfterMs: number
+  /** Where the delays come from. A message about a delay that is `assumed` says so. */
+  readonly evidence: 'recorded' | 'source' | 'assumed'
+  /** What the vendor advises for a rollout that loses no request, as a sentence. */
+  readonly advice?: string
+  /** The preStop pause of that advice. */
+  readonly advisedPauseSeconds?: number
+  /** The greatest number of endpoints that one request is sent to. */
+  readonly tries: number
+  /** Whether an idempotent request is tried again even after a server has got it. */
+  readonly resends: boolean
+  /** If set, a controller that has tried every endpoint tries again, and waits this long after a refusal. */
+  readonly turnaroundMs?: number
+  readonly connectTimeoutMs: number
+  /** How long the controller waits for a response. Undefined if it waits for ever. */
+  readonly responseTimeoutMs: number | undefined
+  /** Set for a rule of an HTTPRoute whose `timeouts` have a limit. */
+  readonly ruleTimeouts?: RuleTimeouts
+  /** The status if no connection could be made. Without it, a refusal gets 502, and a timeout 504. */
+  readonly connectFailureStatus?: 503
+  /** The status if a server closes the connection without a response. Default 502. */
+  readonly resetStatus?: 503
+  /** Whether the proxy is a load balancer of the cloud, and so runs on no node. */
+  readonly isCloudLoadBalancer: boolean
+}
+
+export interface RuleTimeouts {
+  /** The limit for all tries together. */
+  readonly requestMs: number | undefined
+  /** The limit for each try. */
+  readonly backendRequestMs: number | undefined
+  /** Where the manifests set the limits. */
+  readonly origin: { readonly object: string; readonly field: string }
+}
+
+/** What the cluster's options say about routes. An annotation of the proxy's namespace holds them as JSON. */
+export interface RouteSettings extends Partial<Pick<RouteController, 'addAfterMs' | 'removeAfterMs' | 'tries'>> {
+  /** The controller of every route. */
+  readonly controller?: RouteControllerId
+  /** The cloud's controller for an Ingress that names none. */
+  readonly defaultController?: RouteControllerId
+}
+export const ROUTE_SETTINGS_ANNOTATION = 'orrery.dev/route-settings'
+
+const TRAEFIK: RouteController = {
+  id: 'traefik',
+  name: 'Traefik',
+  addAfterMs: 0,
+  removeAfterMs: 2_000,
+  evidence: 'recorded',
+  tries: 1,
+  resends: false,
+  connectTimeoutMs: 30_000,
+  responseTimeoutMs: undefined,
+  isCloudLoadBalancer: false,
+}
+const ENVOY: RouteController = {
+  ...TRAEFIK,
+  id: 'envoy',
+  name: 'an Envoy proxy',
+  removeAfterMs: 100,
+  evidence: 'assumed',
+  connectTimeoutMs: 10_000,
+  responseTimeoutMs: 15_000,
+  connectFailureStatus: 503,
+  resetStatus: 503,
+}
+const CLOUD_LOAD_BALANCER = { ...TRAEFIK, evidence: 'assumed', isCloudLoadBalancer: true } as const
+
+export const ROUTE_CONTROLLERS: Readonly<Record<RouteController['id'], RouteController>> = {
+  'ingress-nginx': {
+    ...TRAEFIK,
+    id: 'ingress-nginx',
+    name: 'ingress-nginx',
+    removeAfterMs: 0,
+    evidence: 'source',
+    tries: 3,
+    resends: true,
+    connectTimeoutMs: 5_000,
+    responseTimeoutMs: 60_000,
+  },
+  traefik: TRAEFIK,
+  // Of the proxies that run in a cluster, Traefik forgives least.
+  unknown: { ...TRAEFIK, id: 'unknown', name: 'an unknown controller', evidence: 'assumed' },
+  openshift: {
+    ...TRAEFIK,
+    id: 'openshift',
+    name: "OpenShift's router",
+    removeAfterMs: 5_000,
+    evidence: 'source',
+    tries: 4,
+    turnaroundMs: 1_000,
+    connectTimeoutMs: 5_000,
+    responseTimeoutMs: 30_000,
+    connectFailureStatus: 503,
+  },
+  istio: { ...ENVOY, id: 'istio', name: 'Istio', evidence: 'source', tries: 3, responseTimeoutMs: undefined },
+  envoy: ENVOY,
+  alb: {
+    ...CLOUD_LOAD_BALANCER,
+    id: 'alb',
+    name: 'an AWS ALB',
+    addAfterMs: 15_000,
+    removeAfterMs: 8_000,
+    advice: 'AWS advises a readiness gate, and a preStop pause such as 10 seconds.',
+    advisedPauseSeconds: 10,
+    connectTimeoutMs: 10_000,
+    responseTimeoutMs: 60_000,
+  },
+  gke: {
+    ...CLOUD_LOAD_BALANCER,
+    id: 'gke',
+    name: 'a GKE load balancer',
+    // GKE gives every pod a readiness gate, so a pod is in use by the time that it is ready.
+    addAfterMs: 0,
+    removeAfterMs: 15_000,
+    advice: 'Google advises a preStop pause of 120 seconds, and a grace period of 210 seconds.',
+    advisedPauseSeconds: 120,
+    responseTimeoutMs: 30_000,
+  },
+  'application-gateway': {
+    ...CLOUD_LOAD_BALANCER,
+    id: 'application-gateway',
+    name: 'Azure Application Gateway',
+    addAfterMs: 30_000,
+    removeAfterMs: 30_000,
+    advice: 'Microsoft advises a preStop pause of 90 seconds, and a longer grace period.',
+    advisedPauseSeconds: 90,
+    responseTimeoutMs: 30_000,
+  },
+}
+
+export const hasDelay = ({ addAfterMs, removeAfterMs }: RouteController): boolean => addAfterMs + removeAfterMs > 0
+
+/** Each pattern matches a controller's name, the usual names of its classes, and the keys of its annotations. */
+const CLUE_PATTERNS: readonly (readonly [RouteController['id'], RegExp])[] = [
+  // These have no row, but resemble one: F5's NGINX, the "ALBs" of Azure and Alibaba, and Kong.
+  ['unknown', /nginx\.(org|com)\/|^nginx-plus|azure-alb|alb\.networking\.azure|alibabacloud|konghq\.com\/.*controller/],
+  ['ingress-nginx', /nginx/],
+  ['alb', /(^|-)alb($|-)|^alb\.ingress\.|(aws|amazonaws\.com)\/alb$/],
+  ['traefik', /traefik/],
+  ['openshift', /^openshift-default$|ingress-to-route$|router?\.openshift\.io\//],
+  ['istio', /istio|^openshift\.io\/gateway-controller/],
+  ['envoy', /envoy|contour|cilium|^eg$/],
+  ['gke', /^gce($|-)|^gke-l7|^networking\.gke\.io\/|^kubernetes\.io\/ingress\.(global|regional)-static-ip-name$/],
+  ['application-gateway', /azure.application-gateway|^appgw\./],
+]
+
+/**
+ * Returns the controller that the first telling clue names.
+ *
+ * @param clues The controller of a class, the name of the class, and the keys of annotations, in this order.
+ */
+export function findController(clues: readonly (string | undefined)[]): RouteController | undefined {
+  for (const clue of clues) {
+    const [id] = CLUE_PATTERNS.find(([, pattern]) => pattern.test(clue ?? '')) ?? []
+    if (id !== undefined) return ROUTE_CONTROLLERS[id]
+  }
+  return undefined
+}

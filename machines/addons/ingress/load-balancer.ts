@@ -1,0 +1,59 @@
+/**
+ * The cloud's load balancer for routes, such as an AWS ALB. It is one more instance of the ingress controller's machine,
+ * which runs beside the router, and so depends on no node. A request takes this path:
+ *
+ *     client → router → load balancer → the node of the target → the pod
+ *
+ * The router starts the instance only when a route needs it, so that other clusters take no step for it (decision 101).
+ */
+import { type Address, type Effect, send } from '#actor-model/contract'
+import type { InformerCaches } from '#protocol/cache'
+import { nodeNetworkActor } from '#protocol/cni'
+import type { Endpoint } from '#protocol/network'
+import { addPacketHop, forwardPacket, type Packet } from '#protocol/packet'
+import { APPLICATION_LOAD_BALANCER_ADDRESS, APPLICATION_LOAD_BALANCER_IP, ROUTER_ADDRESS } from '#protocol/router'
+import type { RouteController } from './controllers.ts'
+import { matchesHostname } from './gateway-api.ts'
+import { findHttpRouteEntry, listRuleMatches } from './http-routing.ts'
+import type { RoutedRequest } from './request.ts'
+import { findIngressRoute, listIngressRoutes, takesPrecedence } from './routing.ts'
+
+/** The load balancer's private address, and the name that it has as the server of a response. */
+export const LOAD_BALANCER_NETWORK = { ip: '172.31.0.2', pod: 'application-load-balancer' } as const
+
+export const isLoadBalancer = ({ self }: { readonly self: Address }): boolean =>
+  self === APPLICATION_LOAD_BALANCER_ADDRESS
+
+/** Google's front ends connect from 35.191.0.0/16, whereas other clouds' load balancers are in the cluster's network. */
+export const getSourceIp = (network: { readonly ip: string }, { id }: RouteController): string =>
+  id === 'gke' ? '35.191.0.1' : network.ip
+
+/** Whether the proxy is a pod, and the route belongs to the load balancer. */
+export const leavesToLoadBalancer = (proxy: { readonly self: Address }, controller: RouteController): boolean =>
+  controller.isCloudLoadBalancer && !isLoadBalancer(proxy)
+
+/** A pod gets such a request if the traffic is older than the route, or if it names the pods' Service. */
+export const passToLoadBalancer = (packet: Packet): Effect =>
+  send(ROUTER_ADDRESS, { ...packet, destinationIp: APPLICATION_LOAD_BALANCER_IP, target: undefined })
+
+/** Lists the hosts of the routes whose controller is a cloud's load balancer. An empty one stands for any host. */
+export const listLoadBalancerHosts = (caches: InformerCaches): string[] =>
+  [...listIngressRoutes(caches), ...listRuleMatches(caches)]
+    .filter(({ controller }) => controller.isCloudLoadBalancer)
+    .map(({ host }) => host)
+
+/** Whether public DNS would lead a request to the load balancer. If no rule takes the request, its host decides. */
+export function isForLoadBalancer(caches: InformerCaches, request: RoutedRequest): boolean {
+  const ingressRoute = findIngressRoute(caches, request.host, request.path)
+  const entry = findHttpRouteEntry(caches, request)
+  const route = ingressRoute && takesPrecedence(ingressRoute, entry) ? ingressRoute : entry
+  if (route !== undefined) return route.controller.isCloudLoadBalancer
+  return listLoadBalancerHosts(caches).some((host) => matchesHostname(host, request.host))
+}
+
+/** The cloud's network knows on which node a pod runs, whatever the network plugin, so no other node is on the way. */
+export function sendFromLoadBalancer(packet: Packet, node?: Endpoint['node']): Effect[] {
+  if (node === undefined) return [send(ROUTER_ADDRESS, packet)]
+  const routed = addPacketHop(packet, 'route', `load balancer → ${node}`)
+  return forwardPacket(routed, nodeNetworkActor.at(node), 'route', `${node} is unreachable from the load balancer`)
+}

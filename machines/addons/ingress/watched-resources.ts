@@ -1,0 +1,37 @@
+/** Decides what the proxy watches. A cluster pays no step for a resource that its routes do not need. */
+import type { Address } from '#actor-model/contract'
+import { CRD_RESOURCE } from '#api/crd/crd'
+import type { InformerCaches } from '#protocol/cache'
+import { listGatewayResources } from './gateway-status.ts'
+import { isLoadBalancer } from './load-balancer.ts'
+import { INGRESS_CLASSES, INGRESSES } from './routing.ts'
+import { listBackends } from './targets.ts'
+import { listCustomKindResources } from './unmodelled/custom-kinds.ts'
+
+interface Watcher {
+  readonly self: Address
+  readonly caches: InformerCaches
+}
+
+const ESSENTIAL_RESOURCES = [INGRESSES, 'services', 'endpointslices.discovery.k8s.io']
+
+/** The list grows with the caches. For example, a Middleware can be watched only once its CRD is established. */
+export function listWantedResources(proxy: Watcher): string[] {
+  const { caches } = proxy
+  const needsNodes = isLoadBalancer(proxy) && listBackends(caches).some(({ hasNodeTargets }) => hasNodeTargets)
+  return [
+    ...ESSENTIAL_RESOURCES,
+    INGRESS_CLASSES,
+    'namespaces',
+    CRD_RESOURCE,
+    ...listGatewayResources(caches),
+    ...listCustomKindResources(caches),
+    ...(needsNodes ? ['nodes'] : []),
+  ]
+}
+
+/** A pod gets requests only after its readiness probe, but the load balancer may have one waiting for any route. */
+export function hasSyncedCaches(proxy: Watcher): boolean {
+  const awaited = isLoadBalancer(proxy) ? listWantedResources(proxy) : ESSENTIAL_RESOURCES
+  return awaited.every((resource) => proxy.caches[resource] !== undefined)
+}
