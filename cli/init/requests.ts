@@ -1,5 +1,6 @@
 /** Lists the requests with which a test could reach a workload: through a route from outside, or through a Service. */
 
+import { findController } from '#machines/addons/ingress/controllers'
 import {
   getListenerHostname,
   type HttpRoute,
@@ -9,7 +10,9 @@ import {
   resolveParents,
 } from '#machines/addons/ingress/gateway-api'
 import { isCanary } from '#machines/addons/ingress/ingress-paths'
+import { getClassName } from '#machines/addons/ingress/recognition'
 import type { Ingress } from '#machines/addons/ingress/routing'
+import { findClosingAnnotation } from '#machines/addons/ingress/unmodelled/closed-listeners'
 import { isNear } from '#manifests/platform-objects'
 import type { ApiObject, core, Service } from '#protocol/objects'
 import { selectsPod } from '#runtime/cluster-state/queries/pod-templates'
@@ -97,7 +100,10 @@ function listIngressRoutes(ingress: Ingress): Route[] {
   if (isCanary(ingress)) return []
   const { namespace } = ingress.metadata
   const { rules = [], tls = [], defaultBackend } = ingress.spec ?? {}
-  const getScheme = (host: string) => (tls.some(({ hosts }) => hosts?.includes(host) ?? true) ? 'https' : 'http')
+  const controller = findController([getClassName(ingress), ...Object.keys(ingress.metadata.annotations ?? {})])
+  const isHttpsOnly = findClosingAnnotation(ingress, controller?.id ?? 'unknown', 'HTTP') !== undefined
+  const hasCertificate = (host: string) => tls.some(({ hosts }) => hosts?.includes(host) ?? true)
+  const getScheme = (host: string) => (isHttpsOnly || hasCertificate(host) ? 'https' : 'http')
   const routes = rules.flatMap(({ host = '', http }) =>
     (http?.paths ?? []).map(({ path = '/', backend }): Route => {
       // With this port, the AWS Load Balancer Controller takes an action, such as a redirect, from an annotation.

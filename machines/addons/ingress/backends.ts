@@ -12,6 +12,8 @@ export type Upstream =
 export interface Backend {
   /** Names the Ingress or HTTPRoute and its backend. */
   readonly description: string
+  /** The Ingress or HTTPRoute as `Kind/namespace/name`. */
+  readonly routeId: string
   /** The backend as `Service/namespace/name`, unless it is another resource. */
   readonly service: string | undefined
   readonly upstream: Upstream
@@ -20,6 +22,9 @@ export interface Backend {
   /** Whether the endpoints are the Service's node ports, as with the `instance` targets of an ALB. */
   readonly hasNodeTargets?: true
 }
+
+export const findBackendService = (caches: InformerCaches, { service = '' }: Backend): Service | undefined =>
+  caches.services?.objects.get(service.replace('Service/', ''))
 
 function listReadyEndpoints({ ports, endpoints }: EndpointSlice, portName: string): Endpoint[] {
   const port = ports?.find(({ name = '' }) => name === portName)?.port

@@ -22,22 +22,29 @@ const describeTries = ({ tries }: RouteController): string =>
 
 /** For example `taken for Traefik, which uses a removed pod for another 2s, and does not retry`. */
 export function describeController(controller: RouteController): string {
-  const { id, name, addAfterMs, removeAfterMs, advice } = controller
+  const { name, addAfterMs, removeAfterMs, advice } = controller
+  const mayHaveGate = controller.hasReadinessGate || controller.readinessGateLabels !== undefined
+  const exception = mayHaveGate ? ' unless a readiness gate makes a rollout wait for it' : ''
   const traits = [
-    ...(addAfterMs > 0 ? [describeAddDelay(controller) + (id === 'alb' ? ' unless it has a readiness gate' : '')] : []),
+    ...(addAfterMs > 0 ? [describeAddDelay(controller) + exception] : []),
     ...(removeAfterMs > 0 ? [describeRemoveDelay(controller)] : []),
   ]
   const delays = traits.length > 0 ? `${traits.join(', ')}, and ` : ''
   return `taken for ${name}, which ${delays}by default ${describeTries(controller)}${advice ? `. ${advice}` : ''}`
 }
 
-/** Adds to the cause of a failure what the controller had to do with it. */
+/**
+ * Adds to the cause of a failure what the controller had to do with it.
+ *
+ * @param responseTimeoutMs Set if the controller gave up waiting for a response after this time.
+ */
 export function blameController(
   cause: FailureCause,
   controller: RouteController,
   target: Pick<RouteFailure, 'targetState' | 'port'>,
+  responseTimeoutMs?: number,
 ): FailureCause {
-  const { id, name, removeAfterMs } = controller
+  const { id, name, addAfterMs, removeAfterMs, hasReadinessGate, readinessGateLabels } = controller
   // A server that waits for a dependency is no matter of its proxy, and ingress-nginx adds no cause of its own.
   if (cause.dependency !== undefined || (id === 'ingress-nginx' && !hasDelay(controller))) return cause
   const traits: Record<RouteFailure['targetState'], string> = {
@@ -45,9 +52,18 @@ export function blameController(
     'in-use': describeTries(controller),
     removing: `${describeRemoveDelay(controller)}, and ${describeTries(controller)}`,
   }
+  const trait =
+    responseTimeoutMs === undefined
+      ? traits[target.targetState]
+      : `by default waits only ${formatDuration(responseTimeoutMs)} for a response`
+  const blame =
+    id === 'unknown'
+      ? `the simulator does not know the route's controller, and assumed one that ${trait}; name yours with an option such as ingress: { controller: 'ingress-nginx' }`
+      : `the simulator took the route's controller for ${name}, which ${trait}`
+  const gate = hasReadinessGate ? { hasReadinessGate } : readinessGateLabels && { readinessGateLabels }
   return {
     ...cause,
-    reason: `${cause.reason}; the simulator took the route's controller for ${name}, which ${traits[target.targetState]}`,
-    route: { controller: id, addAfterMs: controller.addAfterMs, removeAfterMs, ...target },
+    reason: `${cause.reason}; ${blame}`,
+    route: { controller: id, addAfterMs, removeAfterMs, ...gate, ...target },
   }
 }

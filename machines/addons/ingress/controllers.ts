@@ -26,6 +26,12 @@ export interface RouteController {
   readonly name: string
   /** How long a new endpoint gets no requests. */
   readonly addAfterMs: number
+  /** Whether the pods have a readiness gate, which makes a rollout wait until the controller uses a new pod. */
+  readonly hasReadinessGate?: true
+  /** Each of these labels, set to `enabled` on a namespace, gives its pods that gate. */
+  readonly readinessGateLabels?: readonly string[]
+  /** The type of an ALB's targets without an annotation, if it does not depend on the Service. */
+  readonly defaultTargetType?: 'ip'
   /** How long a removed endpoint still gets requests. */
   readonly removeAfterMs: number
   /** Where the delays come from. A message about a delay that is `assumed` says so. */
@@ -34,15 +40,21 @@ export interface RouteController {
   readonly advice?: string
   /** The preStop pause of that advice. */
   readonly advisedPauseSeconds?: number
+  /** The grace period of that advice. */
+  readonly advisedGraceSeconds?: number
   /** The greatest number of endpoints that one request is sent to. */
   readonly tries: number
   /** Whether an idempotent request is tried again even after a server has got it. */
   readonly resends: boolean
+  /** Set if the manifests ask for a retry after a pod has answered with an error status, which is not simulated. */
+  readonly statusRetries?: StatusRetries
   /** If set, a controller that has tried every endpoint tries again, and waits this long after a refusal. */
   readonly turnaroundMs?: number
   readonly connectTimeoutMs: number
   /** How long the controller waits for a response. Undefined if it waits for ever. */
   readonly responseTimeoutMs: number | undefined
+  /** How long a WebSocket may be silent. Undefined if there is no limit. Another stream has `responseTimeoutMs`. */
+  readonly webSocketTimeoutMs: number | undefined
   /** Set for a rule of an HTTPRoute whose `timeouts` have a limit. */
   readonly ruleTimeouts?: RuleTimeouts
   /** The status if no connection could be made. Without it, a refusal gets 502, and a timeout 504. */
@@ -51,6 +63,13 @@ export interface RouteController {
   readonly resetStatus?: 503
   /** Whether the proxy is a load balancer of the cloud, and so runs on no node. */
   readonly isCloudLoadBalancer: boolean
+}
+
+export interface StatusRetries {
+  /** A regular expression for the statuses. */
+  readonly pattern: string
+  /** Where the manifests ask for the retries. */
+  readonly origin: { readonly object: string; readonly field: string }
 }
 
 export interface RuleTimeouts {
@@ -71,6 +90,9 @@ export interface RouteSettings extends Partial<Pick<RouteController, 'addAfterMs
 }
 export const ROUTE_SETTINGS_ANNOTATION = 'orrery.dev/route-settings'
 
+const ALB_GATE_LABEL = 'elbv2.k8s.aws/pod-readiness-gate-inject'
+const AUTO_MODE_GATE_LABEL = 'eks.amazonaws.com/pod-readiness-gate-inject'
+
 const TRAEFIK: RouteController = {
   id: 'traefik',
   name: 'Traefik',
@@ -81,6 +103,7 @@ const TRAEFIK: RouteController = {
   resends: false,
   connectTimeoutMs: 30_000,
   responseTimeoutMs: undefined,
+  webSocketTimeoutMs: undefined,
   isCloudLoadBalancer: false,
 }
 const ENVOY: RouteController = {
@@ -91,6 +114,7 @@ const ENVOY: RouteController = {
   evidence: 'assumed',
   connectTimeoutMs: 10_000,
   responseTimeoutMs: 15_000,
+  webSocketTimeoutMs: 300_000,
   connectFailureStatus: 503,
   resetStatus: 503,
 }
@@ -107,6 +131,7 @@ export const ROUTE_CONTROLLERS: Readonly<Record<RouteController['id'], RouteCont
     resends: true,
     connectTimeoutMs: 5_000,
     responseTimeoutMs: 60_000,
+    webSocketTimeoutMs: 60_000,
   },
   traefik: TRAEFIK,
   // Of the proxies that run in a cluster, Traefik forgives least.
@@ -121,31 +146,46 @@ export const ROUTE_CONTROLLERS: Readonly<Record<RouteController['id'], RouteCont
     turnaroundMs: 1_000,
     connectTimeoutMs: 5_000,
     responseTimeoutMs: 30_000,
+    webSocketTimeoutMs: 3_600_000,
     connectFailureStatus: 503,
   },
-  istio: { ...ENVOY, id: 'istio', name: 'Istio', evidence: 'source', tries: 3, responseTimeoutMs: undefined },
+  istio: {
+    ...ENVOY,
+    id: 'istio',
+    name: 'Istio',
+    evidence: 'source',
+    tries: 3,
+    responseTimeoutMs: undefined,
+    webSocketTimeoutMs: undefined,
+  },
   envoy: ENVOY,
   alb: {
     ...CLOUD_LOAD_BALANCER,
     id: 'alb',
     name: 'an AWS ALB',
     addAfterMs: 15_000,
+    // Only the controller of the class tells which of AWS's two implementations runs.
+    readinessGateLabels: [ALB_GATE_LABEL, AUTO_MODE_GATE_LABEL],
     removeAfterMs: 8_000,
     advice: 'AWS advises a readiness gate, and a preStop pause such as 10 seconds.',
     advisedPauseSeconds: 10,
     connectTimeoutMs: 10_000,
     responseTimeoutMs: 60_000,
+    webSocketTimeoutMs: 60_000,
   },
   gke: {
     ...CLOUD_LOAD_BALANCER,
     id: 'gke',
     name: 'a GKE load balancer',
-    // GKE gives every pod a readiness gate, so a pod is in use by the time that it is ready.
-    addAfterMs: 0,
+    // A new pod must pass a health check, whose default period this is.
+    addAfterMs: 15_000,
+    hasReadinessGate: true,
     removeAfterMs: 15_000,
     advice: 'Google advises a preStop pause of 120 seconds, and a grace period of 210 seconds.',
     advisedPauseSeconds: 120,
+    advisedGraceSeconds: 210,
     responseTimeoutMs: 30_000,
+    webSocketTimeoutMs: 30_000,
   },
   'application-gateway': {
     ...CLOUD_LOAD_BALANCER,
@@ -156,6 +196,7 @@ export const ROUTE_CONTROLLERS: Readonly<Record<RouteController['id'], RouteCont
     advice: 'Microsoft advises a preStop pause of 90 seconds, and a longer grace period.',
     advisedPauseSeconds: 90,
     responseTimeoutMs: 30_000,
+    webSocketTimeoutMs: 30_000,
   },
 }
 
@@ -165,7 +206,8 @@ export const hasDelay = ({ addAfterMs, removeAfterMs }: RouteController): boolea
 const CLUE_PATTERNS: readonly (readonly [RouteController['id'], RegExp])[] = [
   // These have no row, but resemble one: F5's NGINX, the "ALBs" of Azure and Alibaba, and Kong.
   ['unknown', /nginx\.(org|com)\/|^nginx-plus|azure-alb|alb\.networking\.azure|alibabacloud|konghq\.com\/.*controller/],
-  ['ingress-nginx', /nginx/],
+  // AKS's add-on for application routing runs ingress-nginx.
+  ['ingress-nginx', /nginx|approuting\.kubernetes\.azure\.com/],
   ['alb', /(^|-)alb($|-)|^alb\.ingress\.|(aws|amazonaws\.com)\/alb$/],
   ['traefik', /traefik/],
   ['openshift', /^openshift-default$|ingress-to-route$|router?\.openshift\.io\//],
@@ -175,6 +217,13 @@ const CLUE_PATTERNS: readonly (readonly [RouteController['id'], RegExp])[] = [
   ['application-gateway', /azure.application-gateway|^appgw\./],
 ]
 
+/** How the AWS Load Balancer Controller and EKS Auto Mode differ, by the controller of a class. */
+const ALB_VARIANTS: ReadonlyMap<string | undefined, Partial<RouteController>> = new Map([
+  ['ingress.k8s.aws/alb', { readinessGateLabels: [ALB_GATE_LABEL] }],
+  ['gateway.k8s.aws/alb', { readinessGateLabels: [ALB_GATE_LABEL] }],
+  ['eks.amazonaws.com/alb', { readinessGateLabels: [AUTO_MODE_GATE_LABEL], defaultTargetType: 'ip' }],
+])
+
 /**
  * Returns the controller that the first telling clue names.
  *
@@ -183,7 +232,7 @@ const CLUE_PATTERNS: readonly (readonly [RouteController['id'], RegExp])[] = [
 export function findController(clues: readonly (string | undefined)[]): RouteController | undefined {
   for (const clue of clues) {
     const [id] = CLUE_PATTERNS.find(([, pattern]) => pattern.test(clue ?? '')) ?? []
-    if (id !== undefined) return ROUTE_CONTROLLERS[id]
+    if (id !== undefined) return { ...ROUTE_CONTROLLERS[id], ...ALB_VARIANTS.get(clue) }
   }
   return undefined
 }

@@ -166,12 +166,11 @@ function buildClassStatus(sync: Sync, _: ApiObject, previous: Status): Status {
   return { ...previous, conditions: setConditions(sync, previous, [toVerdict('Accepted', 'The class is served')]) }
 }
 
-const describeAddresses = ({ addresses }: Status): string =>
-  `. Addresses: ${
-    listItems(addresses)
-      .map(({ value }) => value)
-      .join(', ') || 'none'
-  }`
+/** Returns the sentence with which the message of `Programmed` ends. */
+function describeAddresses({ addresses }: Status): string {
+  const values = listItems(addresses).map(({ value }) => value)
+  return `. Addresses: ${values.join(', ') || 'none'}`
+}
 
 /** An address cannot be signed, so the message of `Programmed` repeats the addresses that the simulator has written. */
 function isOwnGatewayStatus(status: Status): boolean {

@@ -33,8 +33,16 @@ export const leavesToLoadBalancer = (proxy: { readonly self: Address }, controll
   controller.isCloudLoadBalancer && !isLoadBalancer(proxy)
 
 /** A pod gets such a request if the traffic is older than the route, or if it names the pods' Service. */
-export const passToLoadBalancer = (packet: Packet): Effect =>
-  send(ROUTER_ADDRESS, { ...packet, destinationIp: APPLICATION_LOAD_BALANCER_IP, target: undefined })
+export function passToLoadBalancer(packet: Packet): Effect {
+  const movedTo = { host: APPLICATION_LOAD_BALANCER_IP, port: packet.port }
+  const hop = { hop: 'load-balancer', detail: "the route belongs to the cloud's load balancer", movedTo } as const
+  return send(ROUTER_ADDRESS, {
+    ...packet,
+    destinationIp: movedTo.host,
+    target: undefined,
+    hops: [...packet.hops, hop],
+  })
+}
 
 /** Lists the hosts of the routes whose controller is a cloud's load balancer. An empty one stands for any host. */
 export const listLoadBalancerHosts = (caches: InformerCaches): string[] =>

@@ -45,7 +45,10 @@ const hasForeignPattern = ({ spec }: Ingress): boolean =>
 function applySettings(list: ListObjects, recognize: (settings: RouteSettings) => RouteController): RouteController {
   const settings = readRouteSettings(list)
   const { controller, defaultController: _, ...overrides } = settings
-  return { ...(controller === undefined ? recognize(settings) : ROUTE_CONTROLLERS[controller]), ...overrides }
+  const recognized = recognize(settings)
+  // An option that agrees with the class keeps what else the class tells, such as that an ALB is EKS Auto Mode's.
+  const isReplaced = controller !== undefined && controller !== recognized.id
+  return { ...(isReplaced ? ROUTE_CONTROLLERS[controller] : recognized), ...overrides }
 }
 
 export const recognizeIngressController = (list: ListObjects, ingress: Ingress): RouteController =>

@@ -2,15 +2,16 @@
  * Reads the retries that manifests configure: Traefik's Middleware, Envoy Gateway's BackendTrafficPolicy, the `retry`
  * of an HTTPRoute's rule, and Contour's annotations. Each replaces the tries of the route's row in `controllers.ts`.
  */
+import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import type { ApiObject } from '#protocol/objects'
-import type { RouteController } from './controllers.ts'
+import type { RouteController, StatusRetries } from './controllers.ts'
 import { GATEWAYS, type HttpRouteRule, type ListObjects, listItems } from './gateway-api.ts'
 
 const MIDDLEWARES = ['middlewares.traefik.io', 'middlewares.traefik.containo.us']
 const TRAFFIC_POLICIES = 'backendtrafficpolicies.gateway.envoyproxy.io'
 
-type Retries = Pick<RouteController, 'tries' | 'resends'>
+type Retries = Pick<RouteController, 'tries' | 'resends' | 'statusRetries'>
 interface NamedReference {
   readonly name?: string
   readonly namespace?: string
@@ -55,7 +56,7 @@ export function applyIngressRetries(
   const names = middlewares.map((name) => name.trim())
   const retries =
     (mayBe(controller, 'traefik') ? findMiddlewareRetries(list, names) : undefined) ??
-    (mayBe(controller, 'envoy') ? findContourRetries(annotations) : undefined)
+    (mayBe(controller, 'envoy') ? findContourRetries(ingress) : undefined)
   return retries ? { ...controller, ...retries } : controller
 }
 
@@ -75,6 +76,12 @@ export function applyHttpRouteRetries(
     (mayBe(controller, 'traefik') ? findMiddlewareRetries(list, names) : undefined) ??
     (mayBe(controller, 'envoy') ? findPolicyRetries(list, route, name, gateway) : undefined)
   return retries ? { ...controller, ...retries } : controller
+}
+
+/** Reports a pod's answer that the real controller would not pass on, because it would try the request again. */
+export function detectStatusRetry({ statusRetries }: RouteController, status?: number): SimulationGapOccurrence[] {
+  if (statusRetries === undefined || !new RegExp(statusRetries.pattern).test(String(status))) return []
+  return [{ ...statusRetries.origin, feature: 'ingress-feature', detail: `a retry after the status ${status}` }]
 }
 
 /** A placeholder CRD validates nothing. */
@@ -100,18 +107,38 @@ function findMiddlewareRetries(list: ListObjects, names: readonly string[]): Ret
   return undefined
 }
 
+/** The statuses that each value of Envoy's `retry_on` retries. Envoy Gateway's default list of codes has only 503. */
+const RETRIED_STATUSES = new Map([
+  ['5xx', '5..'],
+  ['gateway-error', '50[234]'],
+  ['retriable-4xx', '409'],
+  ['retriable-status-codes', '503'],
+])
+const DEFAULT_TRIGGERS = ['connect-failure', 'retriable-status-codes']
+
 /** @param conditions The values of Envoy's `retry_on`. */
-function toEnvoyRetries(retryCount: number, conditions: readonly string[]): Retries {
+function toEnvoyRetries(retryCount: number, conditions: readonly string[], origin: StatusRetries['origin']): Retries {
   const resends = conditions.some((condition) => ['5xx', 'gateway-error', 'reset'].includes(condition))
   const retriesConnections = resends || conditions.some((each) => /^(connect-failure|reset-before-request)$/.test(each))
-  return { tries: retriesConnections ? 1 + retryCount : 1, resends }
+  const pattern = conditions.flatMap((condition) => RETRIED_STATUSES.get(condition) ?? []).join('|')
+  const retriesStatuses = retryCount > 0 && pattern !== ''
+  return {
+    tries: retriesConnections ? 1 + retryCount : 1,
+    resends,
+    ...(retriesStatuses && { statusRetries: { pattern, origin } }),
+  }
 }
 
 /** Contour takes `num-retries: 0` for its default of one retry, and -1 for none. */
-function findContourRetries(annotations: Readonly<Record<string, string>>): Retries | undefined {
+function findContourRetries({ metadata }: ApiObject): Retries | undefined {
+  const { annotations = {} } = metadata
+  const origin = {
+    object: formatObjectId('Ingress', metadata),
+    field: 'metadata.annotations[projectcontour.io/retry-on]',
+  }
   const conditions = annotations['projectcontour.io/retry-on']?.split(',').map((condition) => condition.trim())
   const count = annotations['projectcontour.io/num-retries']
-  return conditions && toEnvoyRetries(count === '-1' ? 0 : toCount(count, 1) || 1, conditions)
+  return conditions && toEnvoyRetries(count === '-1' ? 0 : toCount(count, 1) || 1, conditions, origin)
 }
 
 /** The policy of a route replaces that of its Gateway, unless it has a `mergeType`. */
@@ -126,10 +153,12 @@ function findPolicyRetries(
   const ofRoute = findPolicy(list, 'HTTPRoute', route.metadata, ruleName)
   const ofGateway = findPolicy(list, 'Gateway', gateway?.metadata ?? { namespace, name })
   const inherits = ofRoute === undefined || ofRoute.spec?.mergeType !== undefined
-  const retry = ofRoute?.spec?.retry ?? (inherits ? ofGateway?.spec?.retry : undefined)
-  if (!retry) return undefined
+  const policy = !ofRoute?.spec?.retry && inherits ? ofGateway : ofRoute
+  const retry = policy?.spec?.retry
+  if (policy === undefined || !retry) return undefined
+  const origin = { object: formatObjectId('BackendTrafficPolicy', policy.metadata), field: 'spec.retry' }
   const triggers = retry.retryOn?.triggers
-  return toEnvoyRetries(toCount(retry.numRetries, 2), Array.isArray(triggers) ? triggers : ['connect-failure'])
+  return toEnvoyRetries(toCount(retry.numRetries, 2), Array.isArray(triggers) ? triggers : DEFAULT_TRIGGERS, origin)
 }
 
 function findPolicy(

@@ -6,13 +6,18 @@ import { listUnmodelledSettings } from './unmodelled/index.ts'
 
 export const listRouteReports = (caches: InformerCaches, event: InformerCacheChanged): SimulationGapOccurrence[] => [
   ...listUnmodelledSettings(caches, event),
-  ...listUnmodelledRules(caches, event),
-  ...listAssumedControllers(caches, event),
+  ...(affectsIngressRoutes(caches, event) ? [...listUnmodelledRules(caches), ...listAssumedControllers(caches)] : []),
 ]
 
+/** An IngressClass may name the controller, and the proxy's namespace holds the option `ingress`. */
+const INGRESS_SOURCES = [INGRESSES, INGRESS_CLASSES, 'namespaces']
+
+/** The controller decides how a path is read, so nothing is reported before the controller is known. */
+const affectsIngressRoutes = (caches: InformerCaches, { resource }: InformerCacheChanged): boolean =>
+  INGRESS_SOURCES.includes(resource) && INGRESS_SOURCES.every((each) => caches[each] !== undefined)
+
 /** One Ingress can make the paths of another regular expressions, so a change checks all of them. */
-function listUnmodelledRules(caches: InformerCaches, { resource }: InformerCacheChanged): SimulationGapOccurrence[] {
-  if (resource !== INGRESSES) return []
+function listUnmodelledRules(caches: InformerCaches): SimulationGapOccurrence[] {
   return listIngressRoutes(caches).flatMap((route) => {
     const object = formatObjectId('Ingress', route.ingress.metadata)
     const toGap = (detail: string): SimulationGapOccurrence => ({
@@ -27,9 +32,5 @@ function listUnmodelledRules(caches: InformerCaches, { resource }: InformerCache
 }
 
 /** The Gateway of an HTTPRoute may be created after it, so the controller of an HTTPRoute is reported with a request. */
-function listAssumedControllers(caches: InformerCaches, { resource }: InformerCacheChanged): SimulationGapOccurrence[] {
-  // An IngressClass may name the controller, and the proxy's namespace holds the option `ingress`.
-  const sources = [INGRESSES, INGRESS_CLASSES, 'namespaces']
-  if (!sources.includes(resource) || sources.some((each) => caches[each] === undefined)) return []
-  return listIngressRoutes(caches).flatMap(({ assumptions }) => assumptions)
-}
+const listAssumedControllers = (caches: InformerCaches): SimulationGapOccurrence[] =>
+  listIngressRoutes(caches).flatMap(({ assumptions }) => assumptions)

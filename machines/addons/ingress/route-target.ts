@@ -8,6 +8,7 @@ import { setup } from 'xstate'
 import { contextFromInput, createActionHelpers, type ProtocolEvent, type Recipient, send } from '#actor-model/contract'
 import type { Endpoint } from '#protocol/network'
 import type { RouteFailure } from '#protocol/packet'
+import type { Backend } from './backends.ts'
 import type { RouteController } from './controllers.ts'
 
 /** A target tells its proxy of each state that it enters. */
@@ -17,7 +18,9 @@ export interface TargetChanged {
   readonly state: RouteFailure['targetState'] | 'removed'
 }
 
-export interface RouteTargetInput extends Pick<RouteController, 'addAfterMs' | 'removeAfterMs'> {
+export interface RouteTargetInput
+  extends Pick<RouteController, 'addAfterMs' | 'removeAfterMs'>,
+    Pick<Backend, 'routeId' | 'service'> {
   readonly proxy: Recipient<TargetChanged>
   /** The key of the backend in the proxy's table. */
   readonly group: string

@@ -14,7 +14,5 @@ function toCache(resource: string, items: readonly ApiObject[]): InformerCache {
   return { view: resource, resourceVersion: '', objects, indexes: {} }
 }
 
-export const buildRoutingCaches = (list: ListObjects): InformerCaches =>
-  Object.fromEntries(
-    ROUTING_RESOURCES.map((resource) => [resource, toCache(resource, list(resource))]),
-  ) as InformerCaches
+export const buildRoutingCaches = (list: ListObjects, resources = ROUTING_RESOURCES): InformerCaches =>
+  Object.fromEntries(resources.map((resource) => [resource, toCache(resource, list(resource))])) as InformerCaches

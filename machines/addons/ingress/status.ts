@@ -44,6 +44,7 @@ function listIngressStatusUpdates(caches: InformerCaches, getAddresses: GetAddre
   })
 }
 
+/** Records the assumption `gateway-status` for a Gateway whose status is written. It also covers the Gateway's routes. */
 export function reportGatewayStatus({ resource, object }: StatusUpdate) {
   if (resource !== GATEWAYS) return []
   const gateway = formatObjectId('Gateway', object.metadata)

@@ -5,11 +5,14 @@
  */
 import { SortedMap } from '#actor-model/base/sorted-map'
 import { type ActionResult, type Address, defineActor, type Effect, send, spawn, stop } from '#actor-model/contract'
+import { formatObjectId } from '#api/assumptions/assumption'
+import { matchesLabelSelector } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCaches } from '#protocol/cache'
 import type { Endpoint } from '#protocol/network'
+import type { ApiObject } from '#protocol/objects'
 import type { RouteFailure } from '#protocol/packet'
-import type { Backend } from './backends.ts'
+import { type Backend, findBackendService } from './backends.ts'
 import { hasDelay } from './controllers.ts'
 import { listHttpRouteBackends } from './http-routing.ts'
 import { leavesToLoadBalancer } from './load-balancer.ts'
@@ -27,18 +30,27 @@ interface TrackedTarget extends Target {
   /** What the actor was last told of the EndpointSlices. */
   readonly isReady: boolean
 }
+/** The targets of one backend. */
+interface TargetGroup {
+  readonly targets: readonly TrackedTarget[]
+  /**
+   * A test begins with an application that has been running. So the pods that exist when the backend gets its first
+   * endpoint are in use as soon as they are ready. This lists those that have not been ready yet, and is undefined
+   * before that first endpoint.
+   */
+  readonly initialPods?: readonly string[] | undefined
+}
 export interface TargetTable {
   readonly self: Address
   readonly caches: InformerCaches
-  /** The round-robin position of each backend that has sent a request on, and of each rule of an HTTPRoute. */
-  readonly turns: SortedMap<number>
   /** By `getGroupKey`. */
-  readonly targetGroups: SortedMap<readonly TrackedTarget[]>
+  readonly targetGroups: SortedMap<TargetGroup>
   readonly lastTargetId: number
 }
 
-/** An HTTPRoute may be attached to the Gateways of two controllers. */
-const getGroupKey = ({ description, controller }: Backend): string => `${description} (${controller.id})`
+/** An HTTPRoute may have the Gateways of two controllers, and Services of the same name in two namespaces. */
+const getGroupKey = ({ description, service, controller }: Backend): string =>
+  `${description} (${service}, ${controller.id})`
 
 /** A new pod may get the address of a pod that is still being removed. */
 const isSameEndpoint = (a: Endpoint, b: Endpoint): boolean =>
@@ -56,8 +68,41 @@ export function listTargets({ targetGroups }: TargetTable, backend: Backend): re
   const { controller, upstream } = backend
   // Only changes of endpoints are delayed. Another error, such as a revoked ReferenceGrant, applies at once.
   if (upstream.kind === 'error' && !upstream.lacksEndpoints) return []
-  const tracked = hasDelay(controller) ? targetGroups.get(getGroupKey(backend)) : undefined
+  const tracked = hasDelay(controller) ? targetGroups.get(getGroupKey(backend))?.targets : undefined
   return tracked ?? listEndpoints(backend).map((endpoint) => ({ endpoint, state: 'in-use' }))
+}
+
+/** Whether the proxy follows the backend's endpoints with actors. */
+const hasTargetActors = (proxy: { readonly self: Address }, { controller }: Backend): boolean =>
+  hasDelay(controller) && !leavesToLoadBalancer(proxy, controller)
+
+/** Whether the proxy must tell the initial pods of a backend from later ones, and so needs the list of pods. */
+export const delaysNewPods = (proxy: { readonly self: Address }, backend: Backend): boolean =>
+  backend.controller.addAfterMs > 0 && hasTargetActors(proxy, backend)
+
+/** Lists the pods of the backend's Service as `Pod/namespace/name`. Returns undefined until pods are cached. */
+function listSelectedPods(caches: InformerCaches, backend: Backend): string[] | undefined {
+  const service = findBackendService(caches, backend)
+  const matchLabels = service?.spec.selector
+  const isSelected = ({ metadata }: ApiObject): boolean =>
+    matchLabels !== undefined &&
+    metadata.namespace === service?.metadata.namespace &&
+    matchesLabelSelector({ matchLabels }, metadata.labels)
+  return caches.pods?.objects
+    .values()
+    .filter(isSelected)
+    .map(({ metadata }) => formatObjectId('Pod', metadata))
+}
+
+/**
+ * A real gate keeps a pod unready until the controller uses it, and so keeps the old pods of a rollout in use. Here the
+ * pod is ready at once, so it is used at once instead. But a gate keeps no pod that is already being removed, and then
+ * the whole delay shows. See docs/decisions/0099-a-route-behaves-as-its-controller.md.
+ */
+function getAddDelayMs({ controller }: Backend, others: readonly TrackedTarget[]): number {
+  const isCoveredByGate =
+    controller.hasReadinessGate && others.some(({ state, isReady }) => isReady && state !== 'adding')
+  return isCoveredByGate ? 0 : controller.addAfterMs
 }
 
 /** Starts an actor for each new endpoint, and tells the others whether their endpoints are still ready. */
@@ -66,13 +111,13 @@ export function syncTargets(table: TargetTable): ActionResult<TargetTable> {
   let { lastTargetId } = table
   const effects: Effect[] = []
 
-  function startTarget(backend: Backend, group: string, endpoint: Endpoint): TrackedTarget {
+  function startTarget(backend: Backend, endpoint: Endpoint, addAfterMs: number): TrackedTarget {
+    const { routeId, service } = backend
     const { id: controller, removeAfterMs } = backend.controller
-    // A test begins with an application that has been running, so the pods before the first request wait for nothing.
-    const addAfterMs = table.turns.get(backend.description) === undefined ? 0 : backend.controller.addAfterMs
     const name = endpoint.target?.split('/').at(-1) ?? endpoint.ip
     const actor = routeTargetActor.beside(table.self, `${name}-${++lastTargetId}`)
-    const input = { proxy: table.self, group, controller, endpoint, addAfterMs, removeAfterMs }
+    const group = getGroupKey(backend)
+    const input = { proxy: table.self, group, routeId, service, controller, endpoint, addAfterMs, removeAfterMs }
     effects.push(spawn(actor, 'route-target', input))
     return { endpoint, actor, isReady: true, state: addAfterMs === 0 ? 'in-use' : 'adding' }
   }
@@ -84,31 +129,40 @@ export function syncTargets(table: TargetTable): ActionResult<TargetTable> {
     return { ...target, isReady }
   }
 
-  for (const backend of listBackends(table.caches)) {
-    if (!hasDelay(backend.controller) || leavesToLoadBalancer(table, backend.controller)) continue
-    const group = getGroupKey(backend)
-    if (targetGroups.get(group) !== undefined) continue
-    const known = table.targetGroups.get(group) ?? []
+  function syncGroup(backend: Backend, { targets, initialPods }: TargetGroup): TargetGroup {
     const endpoints = listEndpoints(backend)
+    const isInitial = ({ target = '' }: Endpoint) => initialPods === undefined || initialPods.includes(target)
     // New targets start first, so that equal delays leave no moment without a target.
     const added = endpoints
-      .filter((endpoint) => !known.some((target) => isSameEndpoint(target.endpoint, endpoint)))
-      .map((endpoint) => startTarget(backend, group, endpoint))
-    targetGroups = targetGroups.set(group, [...known.map((target) => updateTarget(target, endpoints)), ...added])
+      .filter((endpoint) => !targets.some((target) => isSameEndpoint(target.endpoint, endpoint)))
+      .map((endpoint) => startTarget(backend, endpoint, isInitial(endpoint) ? 0 : getAddDelayMs(backend, targets)))
+    const pods = initialPods ?? (endpoints.length > 0 ? listSelectedPods(table.caches, backend) : undefined)
+    return {
+      targets: [...targets.map((target) => updateTarget(target, endpoints)), ...added],
+      initialPods: pods?.filter((pod) => !endpoints.some(({ target }) => target === pod)),
+    }
   }
-  for (const [group, targets] of table.targetGroups.entries())
-    if (targetGroups.get(group) === undefined) effects.push(...targets.map(({ actor }) => stop(actor)))
+
+  for (const backend of listBackends(table.caches)) {
+    const key = getGroupKey(backend)
+    if (!hasTargetActors(table, backend) || targetGroups.get(key) !== undefined) continue
+    targetGroups = targetGroups.set(key, syncGroup(backend, table.targetGroups.get(key) ?? { targets: [] }))
+  }
+  for (const [key, { targets }] of table.targetGroups.entries())
+    if (targetGroups.get(key) === undefined) effects.push(...targets.map(({ actor }) => stop(actor)))
   return [{ targetGroups, lastTargetId }, effects]
 }
 
 export function storeTargetState(
   { targetGroups }: TargetTable,
-  { group, state }: TargetChanged,
+  { group: key, state }: TargetChanged,
   actor: Address,
 ): Partial<TargetTable> {
-  const targets = targetGroups.get(group)?.flatMap((target) => {
+  const group = targetGroups.get(key)
+  if (group === undefined) return {}
+  const targets = group.targets.flatMap((target) => {
     if (target.actor !== actor) return target
     return state === 'removed' ? [] : { ...target, state }
   })
-  return targets === undefined ? {} : { targetGroups: targetGroups.set(group, targets) }
+  return { targetGroups: targetGroups.set(key, { ...group, targets }) }
 }

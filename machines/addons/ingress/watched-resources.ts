@@ -5,7 +5,7 @@ import type { InformerCaches } from '#protocol/cache'
 import { listGatewayResources } from './gateway-status.ts'
 import { isLoadBalancer } from './load-balancer.ts'
 import { INGRESS_CLASSES, INGRESSES } from './routing.ts'
-import { listBackends } from './targets.ts'
+import { delaysNewPods, listBackends } from './targets.ts'
 import { listCustomKindResources } from './unmodelled/custom-kinds.ts'
 
 interface Watcher {
@@ -19,6 +19,7 @@ const ESSENTIAL_RESOURCES = [INGRESSES, 'services', 'endpointslices.discovery.k8
 export function listWantedResources(proxy: Watcher): string[] {
   const { caches } = proxy
   const needsNodes = isLoadBalancer(proxy) && listBackends(caches).some(({ hasNodeTargets }) => hasNodeTargets)
+  const needsPods = listBackends(caches).some((backend) => delaysNewPods(proxy, backend))
   return [
     ...ESSENTIAL_RESOURCES,
     INGRESS_CLASSES,
@@ -27,6 +28,7 @@ export function listWantedResources(proxy: Watcher): string[] {
     ...listGatewayResources(caches),
     ...listCustomKindResources(caches),
     ...(needsNodes ? ['nodes'] : []),
+    ...(needsPods ? ['pods'] : []),
   ]
 }
 

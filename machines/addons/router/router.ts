@@ -48,13 +48,17 @@ interface RouterContext extends Pick<RouterInput, 'internalCIDRs' | 'externalHos
 type Events = ProtocolEvent<RouterProtocol>
 const { update, effect, updateWithEffects, when } = createActionHelpers<RouterContext, Events, RouterProtocol>()
 
+/** Without a cloud, the status of an Ingress or a Gateway shows a cluster IP, which a test may take for a public one. */
+const OUTSIDE_ADVICE =
+  "from outside, put a route's host name in the URL, or set the option cloud, which gives routes and LoadBalancer Services public addresses"
+
 function routePacket({ routes, internalCIDRs, externalHosts }: RouterContext, packet: Packet): Effects {
   const { destinationIp, payload } = packet
   const drop = (reason: string) => replyToPacket(packet, { kind: 'dropped', hop: 'route', reason })
   const isInternal = internalCIDRs.some((cidr) => isIpInCidr(cidr, destinationIp))
   const isFromOutside = getAddressHost(packet.client) === OUTSIDE_CLIENT_HOST
   if (isFromOutside && isInternal && packet.hops.length === 0)
-    return drop(`${destinationIp} is reachable only from inside the cluster`)
+    return drop(`${destinationIp} is reachable only from inside the cluster; ${OUTSIDE_ADVICE}`)
   const destination = destinationIp === EXTERNAL_HOST_IP && payload.kind === 'http' ? payload.host : destinationIp
   const via = findNextHop(routes, destination)
   if (via !== undefined) return forwardPacket(packet, via, 'route', `${via.replace('netfilter/', '')} is unreachable`)

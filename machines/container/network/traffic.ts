@@ -23,7 +23,7 @@ import {
   stop,
 } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import { ROUTER_ADDRESS } from '#protocol/router'
+import { APPLICATION_LOAD_BALANCER_IP, ROUTER_ADDRESS } from '#protocol/router'
 import {
   completeEntry,
   drawGapMs,
@@ -71,6 +71,8 @@ export interface TrafficInput {
   readonly sources: readonly RequestSource[]
   /** Set if any node will do, as the client's own or for its node port. The sources then follow the cluster's nodes. */
   readonly nodeRole?: TrafficNodeRole
+  /** Set if the request's address is that of a public name, which may move to a cloud's load balancer. */
+  readonly followsPublicName?: true
   /** The pod that sends the requests, if any. */
   readonly sender?: Pick<SenderPod, 'pod' | 'sandbox'>
   /** The traffic moves to this workload's next pod. Without it, the traffic ends with `sender`. */
@@ -260,11 +262,27 @@ function moveToSender({ input, idleClients }: TrafficContext, { sender }: Sender
 
 function releaseClient(
   { input, idleClients }: TrafficContext,
-  { source }: RequestFinished,
+  { source, result }: RequestFinished,
   { from }: EventDeliveryMetadata,
 ): ActionResult<TrafficContext> {
   const isOfPreviousSender = input.workload !== undefined && source.ip !== input.sources[0]?.ip
-  return isOfPreviousSender ? [{}, closeClient(from)] : [{ idleClients: [...idleClients, from] }, []]
+  const isToPreviousAddress = input.request.host === APPLICATION_LOAD_BALANCER_IP && result.ip !== input.request.host
+  if (isOfPreviousSender || isToPreviousAddress) return [{}, closeClient(from)]
+  return [{ idleClients: [...idleClients, from] }, []]
+}
+
+/** Stands in for a change of public DNS. The traffic then no longer depends on the nodes or the proxy's pods. */
+function followPublicName(
+  { input, idleClients }: TrafficContext,
+  { source, result }: RequestFinished,
+): ActionResult<TrafficContext> {
+  const movedTo = input.followsPublicName && result.hops.find((hop) => hop.movedTo)?.movedTo
+  if (movedTo === undefined) return [{}, []]
+  const { nodeRole: _role, followsPublicName: _follows, ...kept } = input
+  const { service: _service, ...request } = input.request
+  const sources = [{ ip: source.ip, firstHop: source.firstHop }]
+  const moved = { ...kept, sources, request: { ...request, ...movedTo } }
+  return [{ input: moved, sourceIndex: 0, failovers: 0, idleClients: [] }, idleClients.map(closeClient)]
 }
 
 function recordResult(
@@ -306,7 +324,9 @@ function countResult(context: TrafficContext, event: RequestFinished, clock: Hos
   const measured = measureResult(context, event, sentAtMs, getSimulatedTimeMs(context, clock))
   const failover = isNodeSilent(source, result) ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
   const hasChangedServer = result.failure === undefined && isStateful
-  return [{ ...measured, ...failover, ...(hasChangedServer && { isStateful }) }, reportGap(context, result)]
+  const [move, closings] = followPublicName(context, event)
+  const effects = [reportGap(context, result), closings].flat()
+  return [{ ...measured, ...failover, ...move, ...(hasChangedServer && { isStateful }) }, effects]
 }
 
 function reportGap({ input, history }: TrafficContext, { failure, hops, hasBinaryBody }: RequestResult) {

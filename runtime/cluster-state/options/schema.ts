@@ -349,7 +349,7 @@ const clusterFieldsSchema = closedObject({
   /**
    * Installs an ingress controller in the namespace `ingress-nginx`. It serves every Ingress and HTTPRoute with the
    * delays and retries of the route's own controller. `{ controller, addAfter, removeAfter, tries }` overrides those.
-   * Default: whether the option `manifests` has an Ingress or an HTTPRoute, and no IngressClass.
+   * Default: whether the option `manifests` has a route or a Gateway, and no IngressClass other than a cloud's.
    */
   ingress: v.optional(ingressSchema, false),
   /**

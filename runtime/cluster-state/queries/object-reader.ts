@@ -243,3 +243,7 @@ export class ObjectReader {
     return list
   }
 }
+
+/** Returns a `list` that also takes a resource whose CRD may be missing, such as those of the Gateway API. */
+export const createLister = (reader: ObjectReader) => (resource: string) =>
+  findResourceByName(reader.profile, resource) ? reader.list(resource) : []

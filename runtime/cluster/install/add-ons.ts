@@ -7,9 +7,10 @@ import { tryCall } from '#actor-model/base/try-call'
 import { withCustomResources } from '#api/schema/custom-resource'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
+import { findController } from '#machines/addons/ingress/controllers'
 import { getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, networking } from '#protocol/objects'
 import {
   type ClusterOptions,
   type ResolvedClusterOptions,
@@ -18,8 +19,20 @@ import {
 import { flattenManifestLists } from '#runtime/cluster-state/topology/dump'
 import { readManifestsToApply } from './read-manifests.ts'
 
-const ROUTE_RESOURCES = ['ingresses.networking.k8s.io', 'httproutes.gateway.networking.k8s.io']
+/** A Gateway needs the controller even without a route, because the controller writes its status. */
+const ROUTE_RESOURCES = [
+  'ingresses.networking.k8s.io',
+  'httproutes.gateway.networking.k8s.io',
+  'gateways.gateway.networking.k8s.io',
+]
 const AUTOSCALER_RESOURCE = 'horizontalpodautoscalers.autoscaling'
+
+/** Whoever brings an IngressClass also brings its controller, unless that is a cloud's load balancer. */
+function bringsController({ kind, spec }: { readonly kind?: string; readonly spec?: unknown }): boolean {
+  if (kind !== 'IngressClass') return false
+  const controller = findController([(spec as networking.IngressClass['spec'])?.controller])
+  return controller?.isCloudLoadBalancer !== true
+}
 
 /**
  * Returns the options to add for these manifests. There are none for an add-on whose option is set, even to false.
@@ -33,10 +46,9 @@ export function inferAddOns(
   manifests: readonly ManifestObject[],
 ): Pick<ClusterOptions, 'ingress' | 'metricsServer'> {
   if (options.apiOnly) return {}
-  // Whoever brings an IngressClass also brings its controller.
   const existing = (options.objects ?? []) as readonly ApiObject[]
   const objects = [...manifests.map(({ object }) => object), ...flattenManifestLists(existing)]
-  const mayInferIngress = options.ingress === undefined && !objects.some(({ kind }) => kind === 'IngressClass')
+  const mayInferIngress = options.ingress === undefined && !objects.some(bringsController)
   const route = mayInferIngress && manifests.find(({ resource }) => ROUTE_RESOURCES.includes(resource))
   const autoscaler =
     options.metricsServer === undefined && manifests.find(({ resource }) => resource === AUTOSCALER_RESOURCE)

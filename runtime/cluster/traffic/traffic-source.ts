@@ -43,7 +43,7 @@ import { formatObjectName, type NamespaceOptions, type ObjectReference } from '#
 import type { ListOptions } from '#runtime/cluster-state/names/selection'
 import { PreconditionError } from '#runtime/cluster-state/precondition'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
-import type { ObjectReader, ReadableCluster } from '#runtime/cluster-state/queries/object-reader'
+import { createLister, type ObjectReader, type ReadableCluster } from '#runtime/cluster-state/queries/object-reader'
 import { isReady } from '#runtime/cluster-state/queries/views'
 import { listHostsWithNetwork, listTrafficSources } from '#runtime/cluster-state/topology/node-membership'
 import { getControlPlaneEndpoint } from '#runtime/cluster-state/topology/topology'
@@ -55,7 +55,8 @@ export interface TrafficCluster extends ReadableCluster {
   get(resource: string, options: ListOptions): readonly ApiObject[]
 }
 type Destination = Pick<ParsedUrl, 'host' | 'port'>
-interface TrafficSource extends Pick<TrafficInput, 'sources' | 'nodeRole' | 'sender' | 'workload'> {
+interface TrafficSource
+  extends Pick<TrafficInput, 'sources' | 'nodeRole' | 'followsPublicName' | 'sender' | 'workload'> {
   /** The host of the traffic actor. It is not a node, so that the counts survive a node failure. */
   readonly clientHost: string
   readonly resolver: ResolverConfig
@@ -181,10 +182,6 @@ function adviseOnRuleWithoutHost(reader: ObjectReader, url: ParsedUrl): string |
 const takesEveryHost = ({ spec }: Ingress): boolean =>
   spec?.defaultBackend !== undefined || (spec?.rules ?? []).some(({ host, http }) => !host && http !== undefined)
 
-/** The resources of the Gateway API exist only if their CRDs do. */
-const createLister = (reader: ObjectReader) => (resource: string) =>
-  findResourceByName(reader.profile, resource) ? reader.list(resource) : []
-
 /** An HTTPRoute without hostnames takes only the hosts of its listeners. A missing Gateway may have any listener. */
 function hasParentFor(reader: ObjectReader, route: HttpRoute, host: string): boolean {
   return resolveParents(createLister(reader), route).some((parent) => {
@@ -255,9 +252,12 @@ function resolveOutsideDestination(cluster: TrafficCluster, url: ParsedUrl, name
     throw new UsageError(
       `"${host}" is not a node, a Service or a load balancer; for the host of an Ingress, set the cluster option ingress, and for a host outside the cluster, externalHosts`,
     )
-  const id = formatObjectId('Service', service.metadata)
+  const common = {
+    service: formatObjectId('Service', service.metadata),
+    ...(named === undefined && { followsPublicName: true as const }),
+  }
   const [address] = service.status?.loadBalancer?.ingress ?? []
-  if (address !== undefined) return { destination: { host: address.ip ?? address.hostname ?? '', port }, service: id }
+  if (address !== undefined) return { ...common, destination: { host: address.ip ?? address.hostname ?? '', port } }
   if (service.spec.type === 'LoadBalancer' && cluster.system.hosts.includes(getAddressHost(CLOUD_API_ADDRESS)))
     throw new PreconditionError(
       `the load balancer of Service ${service.metadata.name} is pending; advance time until it has an address, or check the Service's Events`,
@@ -272,8 +272,8 @@ function resolveOutsideDestination(cluster: TrafficCluster, url: ParsedUrl, name
   const firstIp = getNodeIp(nodes.find(isReady) ?? nodes[0]) ?? host
   const others = listTrafficSources(cluster, 'node-port').filter((source) => source.nodeIp !== firstIp)
   return {
+    ...common,
     destination: { host: firstIp, port: nodePort },
-    service: id,
     nodeRole: 'node-port',
     sources: [{ ...OUTSIDE_SOURCE, nodeIp: firstIp }, ...others],
   }

@@ -1,5 +1,6 @@
 /** Tests connectivity before any disruption: every Service port, NodePorts on every node, and DNS. */
 
+import { describeRemoveDelay } from '#machines/addons/ingress/controller-messages'
 import type { RequestResult } from '#machines/container/network/types'
 import type { core, Pod, Service } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
@@ -16,6 +17,7 @@ import { getTargetPort, isMetricsPort } from '#runtime/cluster-state/queries/por
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
 import { getEndpoint, isServing, toReference } from '../queries/objects.ts'
 import { isAssumed } from '../queries/programs.ts'
+import { findSlowestController } from '../queries/route-controllers.ts'
 import { listSelectedWorkloads, listWorkloadsWithoutPort } from '../queries/selectors.ts'
 import type { Fact, FactOf, FailedRequest, TestRequest } from './facts.ts'
 import type { Measurement } from './types.ts'
@@ -98,6 +100,15 @@ export class Connectivity {
     this.running = [...running, ...others]
     for (const service of services) this.tryService(service)
     for (const workload of running) this.tryLookup(workload)
+    for (const workload of running) this.noteRouteDelay(workload)
+  }
+
+  /** The check sends its requests to Services, so its pass says nothing about the delay of a route's controller. */
+  private noteRouteDelay(workload: Workload): void {
+    const controller = findSlowestController(this.cluster, workload)
+    if (controller === undefined) return
+    const route = `a route that was taken for ${controller.name}, which ${describeRemoveDelay(controller)}`
+    this.skip(workload.id, `requests through ${route}; "orrery init --manifests" writes a test for them`)
   }
 
   private skip(object: string, reason: string): void {

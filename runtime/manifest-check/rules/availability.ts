@@ -40,6 +40,7 @@ import {
   spansNodes,
 } from '../queries/objects.ts'
 import { mayProbeCallOut } from '../queries/programs.ts'
+import { findSlowestController } from '../queries/route-controllers.ts'
 import { hasDependents } from '../queries/selectors.ts'
 import { listExclusiveVolumes } from '../queries/volumes.ts'
 import {
@@ -344,12 +345,13 @@ export const droppedRequests = defineRule({
   detect: (observation) =>
     findStartOrStopFailures(observation).map((each) => ({
       ...each,
+      controller: findSlowestController(observation.after, each.target),
       ...adviseOnDroppedRequests(each.harm, each.isStart, closesListenerEarly(observation.after, each.target)),
       ...(!each.isStart && adviseOnShell(observation.after, each.target, each.harm)),
     })),
   fix: 'Sleep in a preStop hook, so that the pod leaves the Service before it stops.',
-  patches({ harm, target, isStart }) {
-    const patches = isStart ? [] : [...addPreStopSleep(target), ...extendGracePeriod(target)]
+  patches({ harm, target, isStart, controller }) {
+    const patches = isStart ? [] : [...addPreStopSleep(target, controller), ...extendGracePeriod(target)]
     // A reset cuts off a request in progress, so a longer grace period is tried first.
     return harm.first.error === 'reset' ? patches.toReversed() : patches
   },

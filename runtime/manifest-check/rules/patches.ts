@@ -4,11 +4,14 @@
  * apply, as `addReplica` does for anything but a Deployment.
  */
 
+import { describeRemoveDelay } from '#machines/addons/ingress/controller-messages'
+import type { RouteController } from '#machines/addons/ingress/controllers'
 import type { core } from '#protocol/objects'
 import { getId, getPodSpec } from '#runtime/cluster-state/queries/pod-templates'
 import { listProbedPorts } from '#runtime/cluster-state/queries/ports'
 import { isUndeclaredPort } from '#runtime/cluster-state/queries/undeclared-ports'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
+import { suggestPauseSeconds } from '#runtime/inspection/explanations/route-delays'
 import type { SuggestedPatch } from '../observation/types.ts'
 import {
   type ClusterView,
@@ -84,14 +87,27 @@ export function addReadinessProbe(workload: Workload, port: number | string): Su
   )
 }
 
-export function addPreStopSleep(workload: Workload): SuggestedPatch[] {
+/** What the default grace period leaves after the shortest suggested sleep. */
+const MIN_EXIT_SECONDS = 25
+
+function describePreStopSleep(controller: RouteController | undefined): string {
+  const goal = 'Add a preStop sleep, so that the pod leaves the Service before it stops.'
+  if (controller === undefined) return goal
+  const reason = `Its route was taken for ${controller.name}, which ${describeRemoveDelay(controller)}.`
+  return [goal, reason, controller.advice].filter(Boolean).join(' ')
+}
+
+/** @param controller That of a route to the workload, whose delay the sleep must outlast. */
+export function addPreStopSleep(workload: Workload, controller?: RouteController): SuggestedPatch[] {
+  const seconds = suggestPauseSeconds(controller && { ...controller, controller: controller.id })
   // The sleep counts against the grace period, and would use up a short one.
-  const { terminationGracePeriodSeconds: seconds = 30 } = getPodSpec(workload)
+  const { terminationGracePeriodSeconds: graceSeconds = 30 } = getPodSpec(workload)
+  const leavesTimeToExit = graceSeconds - seconds >= MIN_EXIT_SECONDS
   return patchContainers(
     workload,
-    'Add a preStop sleep, so that the pod leaves the Service before it stops.',
-    ({ lifecycle }) => (lifecycle?.preStop ? undefined : { lifecycle: { preStop: { sleep: { seconds: 5 } } } }),
-    seconds < 30 ? { terminationGracePeriodSeconds: seconds + 5 } : {},
+    describePreStopSleep(controller),
+    ({ lifecycle }) => (lifecycle?.preStop ? undefined : { lifecycle: { preStop: { sleep: { seconds } } } }),
+    leavesTimeToExit ? {} : { terminationGracePeriodSeconds: Math.max(graceSeconds + seconds, controller?.advisedGraceSeconds ?? 0) },
   )
 }
 

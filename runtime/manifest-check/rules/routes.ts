@@ -1,20 +1,14 @@
 /** Ingresses and HTTPRoutes whose requests reach no Service. */
 
-import { findResourceByName } from '#api/schema/schema'
-import { HTTP_ROUTES, type HttpRoute, type ListObjects, resolveParents } from '#machines/addons/ingress/gateway-api'
+import { HTTP_ROUTES, type HttpRoute, resolveParents } from '#machines/addons/ingress/gateway-api'
 import { isKnownToBePruned } from '#manifests/applications'
 import { getManifestId } from '#manifests/source-position'
+import { createLister } from '#runtime/cluster-state/queries/object-reader'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import { listRouteBackends, type RouteBackend } from '#runtime/cluster-state/references/routes'
-import type { ClusterView } from '../queries/objects.ts'
 import { defineRule } from './rule.ts'
 
 const NO_EXTERNAL_SERVICE_ASSUMPTION = 'Nothing outside your manifests creates the Service.'
-
-const createLister =
-  (cluster: ClusterView): ListObjects =>
-  (resource) =>
-    findResourceByName(cluster.reader.profile, resource) ? cluster.get(resource) : []
 
 export const detachedRoute = defineRule({
   id: 'detached-route',
@@ -22,7 +16,7 @@ export const detachedRoute = defineRule({
   severity: 'error',
   onlyInitialDeployment: true,
   detect({ after }) {
-    const list = createLister(after)
+    const list = createLister(after.reader)
     return list(HTTP_ROUTES).flatMap((route: HttpRoute) =>
       resolveParents(list, route).flatMap((parent) => {
         if (parent.status !== 'refused') return []
@@ -84,7 +78,7 @@ export const invalidRouteBackend = defineRule({
   detect({ before: { cluster, change } }) {
     // A Service that the change is known to delete was not deployed separately.
     const pruned = change?.removed.filter((each) => isKnownToBePruned(each, change.manifests)).map(getManifestId)
-    return listRouteBackends(createLister(cluster))
+    return listRouteBackends(createLister(cluster.reader))
       .flatMap(describeBrokenBackend)
       .map((each) => ({
         ...each,

@@ -137,6 +137,19 @@ test('traffic that is older than its route reaches the load balancer through a p
   expect(traffic.outages.at(-1)?.reason).toContain("from the cloud's load balancer")
 })
 
+test.each([false, true])('such traffic then no longer depends on those pods, with keepAlive: %s', (keepAlive) => {
+  const cluster = forkNginx()
+  const traffic = cluster.traffic(URL, { keepAlive })
+  cluster.run('1s')
+  cluster.apply(ALB)
+  cluster.run('3s')
+  for (const node of OTHER_NODES) cluster.faults.powerOff(node)
+  cluster.kubectl(`scale ${PROXY} --replicas=0`)
+  cluster.run('20s')
+  expect(traffic.outages).toEqual([])
+  expect(traffic.succeeded).toBeGreaterThan(200)
+})
+
 test('a route that is applied while no pod of ingress-nginx runs is served', () => {
   const cluster = forkNginx()
   cluster.kubectl(`scale ${PROXY} --replicas=0`)

@@ -33,6 +33,23 @@ beforeAll(() => {
   )
 })
 
+test('a request that arrives in the instant at which its server exits is refused, and not lost', () => {
+  const prepared = createCluster({ nodes: 2 })
+  const manifests = readFileSync('docs/examples/networking/web.yaml', 'utf8')
+  prepared.apply(manifests.replace(/.*preStop.*\n/, '').replace('nginx:1.27', 'example.com/a'))
+  prepared.waitForReady()
+  for (const { name } of prepared.deployment('web').pods) {
+    const cluster = prepared.fork()
+    const requests = cluster.traffic(`http://${getPodIp(cluster, name)}/`, { perSecond: 1_000 })
+    cluster.run('10ms')
+    cluster.kubectl(`delete pod ${name} --wait=false`)
+    cluster.run('50ms')
+    requests.stop()
+    cluster.run('2s')
+    expect(requests.outages[0]?.error).toBe('refused')
+  }
+})
+
 describe('clients in containers', () => {
   test.each([
     ['client', 'curl -fsS web.default/?a=1', 0, 'Welcome to nginx!'],

@@ -18,6 +18,7 @@ import { getTimeColumnStyle, type PanelProps, showActor, showObject } from '../s
 import { findFailureMarker } from '../steps/entries.ts'
 import { readFailure } from '../steps/failure.tsx'
 import { Words } from '../words.tsx'
+import { RouteTargets } from './route-targets.tsx'
 import type { Subject } from './subject.ts'
 
 type Question =
@@ -164,6 +165,7 @@ export function WhyPanel(props: WhyPanelProps) {
           />
         )}
       </Lines>
+      <RouteTargets {...props} />
       {faults.length > 0 && <Faults trace={trace} faults={faults} visit={visit} />}
     </section>
   )

@@ -33,7 +33,7 @@ const isHarmlessTargetGroupAttribute = (key: string, value: string): boolean =>
     ? isLongDrain(value)
     : ['stickiness.enabled=false', 'load_balancing.algorithm.type=round_robin'].includes(`${key}=${value}`)
 
-/** The simulated proxy listens on 80 and 443, so it could serve no other port. */
+/** The proxy could serve no other ports than 80 and 443. `closed-listeners.ts` deals with a list that lacks one. */
 const hasOnlyUsualPorts = (listeners: string): boolean =>
   !/\w/.test(listeners.replace(/"HTTP"\s*:\s*80\b|"HTTPS"\s*:\s*443\b/g, ''))
 

@@ -1,26 +1,73 @@
 /**
  * The fields of the Gateway API 1.4 that are simulated, or that cannot change a verdict. All others are reported. The
- * defaults that the real CRDs fill in are among the accepted values.
+ * defaults that the real CRDs fill in are among the accepted values. A placeholder CRD validates nothing, so the values
+ * of redirects and timeouts that the real CRDs reject are reported too.
  */
-import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES, type HttpRouteFilter, type HttpRouteMatch } from '../gateway-api.ts'
+import {
+  GATEWAY_CLASSES,
+  GATEWAYS,
+  HTTP_ROUTES,
+  type HttpRouteFilter,
+  type HttpRouteMatch,
+  type HttpRouteRule,
+  listItems,
+} from '../gateway-api.ts'
 import { isSupportedMatch } from '../http-matches.ts'
 import { parseTimeout } from '../timeouts.ts'
 import { accept, acceptValues, type FieldRule, type FieldRules } from './field-rules.ts'
 
 const VALUE_MATCH = accept('type name value')
 const MATCH = { path: accept('type value'), method: true, headers: VALUE_MATCH, queryParams: VALUE_MATCH }
-const PATH_MODIFIER = accept('type replaceFullPath replacePrefixMatch')
+const PATH_MODIFIER = {
+  ...accept('replaceFullPath replacePrefixMatch'),
+  type: acceptValues(/^Replace(FullPath|PrefixMatch)$/),
+}
+const REDIRECT = {
+  scheme: acceptValues(/^https?$/),
+  hostname: true,
+  port: (port: number) => Number.isInteger(port) && port >= 1 && port <= 65_535,
+  // Version 1.5 adds the last three.
+  statusCode: acceptValues(/^(301|302|303|307|308)$/),
+  path: PATH_MODIFIER,
+}
 
 function selectFilterRule({ type, extensionRef }: HttpRouteFilter): FieldRule {
   // `references.ts` follows the filter to the Middleware.
   if (extensionRef?.kind === 'Middleware') return true
   if (type === 'URLRewrite') return { type: true, urlRewrite: { path: PATH_MODIFIER } }
   if (type !== 'RequestRedirect') return false
-  return { type: true, requestRedirect: { ...accept('scheme hostname port statusCode'), path: PATH_MODIFIER } }
+  return { type: true, requestRedirect: REDIRECT }
 }
 
 const isTimeout = (value: unknown): boolean => parseTimeout(value) !== undefined
 const isNone = acceptValues(/^None$/)
+
+/** One try may not outlast the whole request, unless that has no limit. */
+function selectTimeoutRules({ request }: { readonly request?: unknown }): FieldRules {
+  const limitMs = parseTimeout(request) || Infinity
+  const fitsRequest = (value: unknown) => isTimeout(value) && Number(parseTimeout(value)) <= limitMs
+  return { request: isTimeout, backendRequest: fitsRequest }
+}
+
+const RULE: FieldRules = {
+  name: true,
+  matches: (match: HttpRouteMatch) => isSupportedMatch(match) && MATCH,
+  filters: selectFilterRule,
+  backendRefs: {
+    ...accept('namespace name port weight'),
+    group: acceptValues(/^$/),
+    kind: acceptValues(/^Service$/),
+  },
+  timeouts: selectTimeoutRules,
+  retry: { attempts: true },
+}
+
+/** A rule that redirects may have neither backends nor a rewrite. */
+function selectRuleFields({ filters }: HttpRouteRule): FieldRules {
+  if (!listItems(filters).some(({ type }) => type === 'RequestRedirect')) return RULE
+  const selectOtherFilterRule = (filter: HttpRouteFilter) => filter.type !== 'URLRewrite' && selectFilterRule(filter)
+  return { ...RULE, backendRefs: false, filters: selectOtherFilterRule }
+}
 
 const HTTP_ROUTE: FieldRules = {
   parentRefs: {
@@ -31,18 +78,7 @@ const HTTP_ROUTE: FieldRules = {
   },
   useDefaultGateways: isNone,
   hostnames: true,
-  rules: {
-    name: true,
-    matches: (match: HttpRouteMatch) => isSupportedMatch(match) && MATCH,
-    filters: selectFilterRule,
-    backendRefs: {
-      ...accept('namespace name port weight'),
-      group: acceptValues(/^$/),
-      kind: acceptValues(/^Service$/),
-    },
-    timeouts: { request: isTimeout, backendRequest: isTimeout },
-    retry: { attempts: true },
-  },
+  rules: selectRuleFields,
 }
 
 const GATEWAY: FieldRules = {

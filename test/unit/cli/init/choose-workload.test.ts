@@ -78,6 +78,20 @@ const ALB_ACTION = { service: { name: 'web', port: { name: 'use-annotation' } } 
 const BACKENDS = [{ name: 'web', port: 80 }]
 
 test.each<[string, ApiObject[], string]>([
+  [
+    'an ALB that listens only for HTTPS',
+    [
+      {
+        ...createIngress({ rules: [toRule('a.io')] }),
+        metadata: {
+          name: 'a',
+          namespace: 'shop',
+          annotations: { 'alb.ingress.kubernetes.io/listen-ports': '[{"HTTPS":443}]' },
+        },
+      },
+    ],
+    'https://a.io/',
+  ],
   ['TLS for the host', [createIngress({ rules: [toRule('a.io')], tls: [{ hosts: ['a.io'] }] })], 'https://a.io/'],
   ['TLS for another host', [createIngress({ rules: [toRule('a.io')], tls: [{ hosts: ['b.io'] }] })], 'http://a.io/'],
   ['no host', [route(toRule(undefined))], 'http://any.example.com/'],

@@ -20,7 +20,7 @@ export interface Rollout {
 
 export const URL = 'http://orders.example.com/'
 
-function createManifests(rollout: Rollout): object[] {
+export function createManifests(rollout: Rollout): object[] {
   const { className, annotations, replicas = 1, pauseSeconds, graceSeconds = 30, serviceType } = rollout
   const labels = { app: 'orders' }
   const container = {

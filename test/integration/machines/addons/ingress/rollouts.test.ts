@@ -3,6 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { formatDuration } from '#base/time/duration'
 import { ROUTE_CONTROLLER_IDS, ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers'
 import { drawSequence } from '#runtime/inspection/pictures/draw'
+import { recordTrace } from '#runtime/inspection/recording/recorder'
+import { listRouteTargets } from '#runtime/inspection/summaries/route-targets'
 import { TRAEFIK_ROLLOUTS } from '#test/support/fixtures/routes/recordings'
 import { readText } from '#test/support/repository-files'
 import { IS_SOAK, takeTurns } from '#test/support/soak'
@@ -77,6 +79,85 @@ for (const [turn, [title, rollout, targetState]] of UNSAFE.entries())
     const { requests } = rollOut({ ...vary(rollout, run), perSecond: 10 })
     expect(requests.outages.map(({ route }) => route?.targetState)).toContain(targetState)
   })
+
+describe('the delay until a new pod is used', () => {
+  test.each<[string, Rollout]>([
+    ['an ALB without a gate', { className: 'alb' }],
+    ['the replicas of a proxy', { className: 'nginx', options: { ingress: { addAfter: '15s' } } }],
+  ])('applies behind %s even if the first request comes after the rollout', (_, rollout) => {
+    const cluster = deploy({ ...rollout, pauseSeconds: 10 })
+    cluster.kubectl.rolloutRestart('deployment/orders')
+    cluster.runUntil((each) => each.deployment('orders').rolledOut)
+    const requests = cluster.traffic(URL, { from: 'outside' })
+    cluster.run('20s')
+    expect(requests.outages.map(({ route }) => route?.targetState)).toEqual(['adding'])
+  })
+  test('does not apply to the pods with which the application starts', () => {
+    const cluster = deploy({ className: 'alb', replicas: 10 })
+    const requests = cluster.traffic(URL, { from: 'outside' })
+    cluster.run('2s')
+    expect(Object.keys(requests.servers)).toHaveLength(10)
+  })
+})
+
+test.each(['alb', 'traefik'])(
+  "a trace lists the targets of the class %s for a route and for a pod's Service",
+  (className) => {
+    const cluster = deploy({ className, pauseSeconds: 10 })
+    const trace = recordTrace(cluster, () => {
+      cluster.kubectl.rolloutRestart('deployment/orders')
+      cluster.runUntil((each) => each.get('pods').some(({ metadata }) => metadata.deletionTimestamp !== undefined))
+      cluster.run('1s')
+    })
+    const listStates = (key: string) => listRouteTargets(trace, key, trace.steps.length - 1).map(({ state }) => state)
+    const states = ['being removed', className === 'alb' ? 'being added' : 'in use']
+    expect(listStates('ingresses.networking.k8s.io/default/orders')).toEqual(states)
+    expect(listStates('services/default/orders')).toEqual(states)
+    expect(listStates('services/default/kubernetes')).toEqual([])
+  },
+)
+
+const GATED_ALB: Rollout = { className: 'alb', hasGate: true, pauseSeconds: 10 }
+const WITHOUT_SURGE = `patch deployment orders -p '{"spec":{"strategy":{"rollingUpdate":{"maxSurge":0,"maxUnavailable":1}}}}'`
+const DELETE = ['delete pod -l app=orders --wait=false']
+
+test.each<[string, Rollout, string[]]>([
+  ["an ALB's only pod is deleted", GATED_ALB, DELETE],
+  ["an ALB's only pod is replaced without surge", GATED_ALB, [WITHOUT_SURGE, 'rollout restart deployment/orders']],
+  ["GKE's only pod is deleted", { className: 'gce', pauseSeconds: 20 }, DELETE],
+])('a gate does not hide the time of registration if %s', (_, rollout, commands) => {
+  const cluster = deploy(rollout)
+  const requests = cluster.traffic(URL, { from: 'outside', perSecond: 2 })
+  for (const command of commands) cluster.kubectl(command)
+  cluster.run('30s')
+  expect(requests.outages.map(({ route }) => route)).toMatchObject([{ targetState: 'adding', hasReadinessGate: true }])
+})
+
+test('the failure behind an unknown controller says how to name it', () => {
+  const { requests } = rollOut({ className: 'public', afterSeconds: 3 })
+  expect(requests.outages[0]?.reason).toMatch(/does not know .* option such as ingress: \{ controller: /)
+})
+
+test("Envoy's 504 names its limit, and an answer that Envoy would retry is reported", () => {
+  const send = (behaviour: object) => {
+    const cluster = deploy({
+      className: 'contour',
+      annotations: { 'projectcontour.io/retry-on': 'retriable-4xx' },
+      options: { images: [{ image: 'registry.example.com/orders', ...behaviour }] },
+    })
+    const { failure } = cluster.request(`${URL}order`, { from: 'outside', timeout: '30s' })
+    return { failure, details: cluster.assumptions.map(({ detail }) => detail) }
+  }
+  expect(send({ requestTime: '20s' }).failure?.reason).toContain('by default waits only 15s for a response')
+  expect(send({ serves: [{ port: 8080, paths: { '/order': 409 } }] }).details).toContain('a retry after the status 409')
+})
+
+test('a request from outside to a cluster IP in a status says what to use instead', () => {
+  const cluster = deploy({ className: 'nginx' })
+  cluster.run('2s')
+  const ip = cluster.kubectl('get ingress orders -o jsonpath={.status.loadBalancer.ingress[0].ip}')
+  expect(cluster.request(`http://${ip}/`, { from: 'outside' }).failure?.reason).toMatch(/host name .* option cloud/)
+})
 
 describe('the recorded rollouts behind Traefik', () => {
   const middleware = {

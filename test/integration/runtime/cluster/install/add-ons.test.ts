@@ -17,6 +17,7 @@ const INGRESS = object(
   `rules: [{ host: a.example.com, http: { paths: [{ path: /, pathType: Prefix, ${BACKEND} }] } }]`,
 )
 const INGRESS_CLASS = object('networking.k8s.io/v1', 'IngressClass', 'controller: example.com/own')
+const AUTO_MODE_CLASS = object('networking.k8s.io/v1', 'IngressClass', 'controller: eks.amazonaws.com/alb')
 const AUTOSCALER = object(
   'autoscaling/v2',
   'HorizontalPodAutoscaler',
@@ -36,6 +37,9 @@ const listInferred = ({ assumptions }: Cluster) =>
 test.each<[string, ClusterOptions, ingress: boolean, metricsServer: boolean]>([
   ['an Ingress', { manifests: INGRESS }, true, false],
   ['an HTTPRoute', { manifests: object('gateway.networking.k8s.io/v1', 'HTTPRoute', '') }, true, false],
+  ['a Gateway', { manifests: object('gateway.networking.k8s.io/v1', 'Gateway', '') }, true, false],
+  ["Istio's own Gateway", { manifests: object('networking.istio.io/v1', 'Gateway', '') }, false, false],
+  ["an Ingress with a cloud's class", { manifests: INGRESS + AUTO_MODE_CLASS }, true, false],
   ['an autoscaler', { manifests: AUTOSCALER }, false, true],
   ['neither', { manifests: APP }, false, false],
   ['an Ingress with its own class', { manifests: INGRESS + INGRESS_CLASS }, false, false],

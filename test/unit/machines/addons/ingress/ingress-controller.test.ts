@@ -97,6 +97,30 @@ test.each([
   })
   expect(findSentEvent<Packet>(closed.on(data), 'packet')).toHaveProperty('payload.message.type', 'socket.reset')
 })
+function openTunnel(ingressClassName: string, status: number) {
+  const peer = { process: 'client', socket: 7, ip: '10.0.0.9', port: 80 }
+  const first = start({ ingressClassName }).on(createTestPacket('', 80, { kind: 'http', host: 'web', path: '/', peer }))
+  const outcome = { kind: 'response', status, peer: { ...peer, process: 'server', socket: -3 } }
+  return first.on({ type: 'packet.reply', packet: findSentEvent<Packet>(first, 'packet'), outcome })
+}
+const listDelaysMs = (step: ReturnType<typeof start>) => step.effectsOfType('setTimer').map(({ afterMs }) => afterMs)
+
+test.each([
+  ['nginx', 101, [60_000]],
+  ['traefik', 101, []],
+  ['traefik', 200, []],
+  ['istio', 101, []],
+  ['contour', 101, [300_000]],
+  ['openshift-default', 101, [3_600_000]],
+  ['openshift-default', 200, [30_000]],
+])('behind %s, a stream with the status %i may be idle for %j ms', (className, status, delaysMs) => {
+  expect(listDelaysMs(openTunnel(className, status))).toEqual(delaysMs)
+})
+test('a tunnel without an idle timeout is forgotten after a program has closed it', () => {
+  const message = { type: 'socket.end', socket: -1 } as const
+  const end = createTestPacket('', 80, { kind: 'segment', to: '', sequence: 0, message })
+  expect(listDelaysMs(openTunnel('traefik', 101).on(end))).toEqual([60_000])
+})
 test('the load balancer holds a packet until it has read all that a route may depend on', () => {
   const input = { apiserver: 'kube-apiserver/cp-1', network: {} }
   const packet = createTestPacket('')
@@ -144,6 +168,9 @@ test.each([
   expect(
     start()
       .on(changed('ingresses.networking.k8s.io', { 'a/shop': ingress }))
+      // How a path is read depends on the controller, which these two decide.
+      .on(changed('ingressclasses.networking.k8s.io', {}))
+      .on(changed('namespaces', {}))
       .effectsOfType('note'),
   ).toMatchObject(notes)
 })

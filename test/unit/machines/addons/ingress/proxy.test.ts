@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from 'vitest'
 import type { Effect } from '#actor-model/contract'
+import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers'
 import {
   handleUpstreamExit,
   handleUpstreamReply,
@@ -13,9 +14,14 @@ import {
 } from '#machines/addons/ingress/proxy'
 import { INGRESSES } from '#machines/addons/ingress/routing'
 import type { Packet, PacketOutcome, PacketReply } from '#protocol/packet'
-import { HAPROXY_FAILURES, type RecordedAnswers, TRAEFIK_FAILURES } from '#test/support/fixtures/routes/recordings'
+import {
+  HAPROXY_FAILURES,
+  type RecordedAnswers,
+  TRAEFIK_FAILURES,
+  TRAEFIK_UPDATES,
+} from '#test/support/fixtures/routes/recordings'
 import { createTestPacket } from '#test/support/packets'
-import { createProxy, createService, store } from './fixtures.ts'
+import { createProxy, createService, sendRequest, store } from './fixtures.ts'
 
 const TOLERANCE_MS = 200
 const SERVER = 'container/node-1'
@@ -102,7 +108,29 @@ function expectRecordedAnswers(pool: Pool, recorded: RecordedAnswers, { compares
   }
 }
 
+const TERMINATING = { addresses: ['unready'], conditions: { ready: false, serving: true, terminating: true } }
+const ENDPOINTS: Record<string, readonly object[]> = {
+  none: [],
+  'one ready, one terminating and serving': [TERMINATING, { addresses: ['ready'] }],
+  'one terminating and serving': [TERMINATING],
+  'one not ready': [{ addresses: ['unready'], conditions: { ready: false } }],
+}
+
 describe('Traefik', () => {
+  test('the constant delay of the row is the longest that was recorded', () => {
+    const delaysMs = TRAEFIK_UPDATES.series
+      .flatMap(({ changes }) => changes)
+      .flatMap(({ writtenAtMs, effectAtMs }) => (effectAtMs === null ? [] : effectAtMs - writtenAtMs))
+    const excessMs = ROUTE_CONTROLLERS.traefik.removeAfterMs - Math.max(...delaysMs)
+    expect(excessMs).toBeGreaterThanOrEqual(0)
+    expect(excessMs).toBeLessThanOrEqual(TOLERANCE_MS)
+  })
+  test.each(TRAEFIK_FAILURES.endpointConditions)('the endpoints: $endpoints', ({ endpoints, answers }) => {
+    const spec = { ingressClassName: 'traefik', defaultBackend: { service: { name: 'a', port: { number: 80 } } } }
+    const service = createService('app/a', {}, { endpoints: ENDPOINTS[endpoints] })
+    const { answer } = sendRequest([...service, store(INGRESSES, 'app/a', { spec })], 'http://web/')
+    expect([answer === 'ready' ? 200 : answer]).toEqual(answers.map(({ status }) => status))
+  })
   test.each(TRAEFIK_FAILURES.defaults)('$method with one of two servers: $fault', ({ answers, fault, method }) => {
     expectRecordedAnswers({ className: 'traefik', fault, method }, answers, { comparesCounts: true })
   })

@@ -1,7 +1,8 @@
 /** Which controller a route is taken for, and what its manifests change of that controller's row. */
 import { expect, test } from 'vitest'
-import { ROUTE_SETTINGS_ANNOTATION } from '#machines/addons/ingress/controllers'
+import { ROUTE_SETTINGS_ANNOTATION, type RouteController } from '#machines/addons/ingress/controllers'
 import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES } from '#machines/addons/ingress/gateway-api'
+import { detectStatusRetry } from '#machines/addons/ingress/retries'
 import { INGRESS_CLASSES, INGRESSES } from '#machines/addons/ingress/routing'
 import { listBackends } from '#machines/addons/ingress/targets'
 import { createCaches, createService, type Stored, sendRequest, store } from './fixtures.ts'
@@ -45,6 +46,7 @@ test.each<[string, Stored[], string]>([
   ['a class such as alb-internal', [ingress('alb-internal')], 'alb'],
   ["OpenShift's class", [ingress('openshift-default')], 'openshift'],
   ["Azure's class", [ingress('azure-application-gateway')], 'application-gateway'],
+  ["AKS's application routing", [ingress('webapprouting.kubernetes.azure.com')], 'ingress-nginx'],
   ['no clue', [ingress()], 'ingress-nginx'],
   ["no clue, on Google's cloud", [settings({ defaultController: 'gke' }), ingress()], 'gke'],
   ["the class nginx, on Google's cloud", [settings({ defaultController: 'gke' }), ingress('nginx')], 'ingress-nginx'],
@@ -127,6 +129,25 @@ test.each<[string, Stored[], number]>([
   expect(getController(objects)?.tries).toBe(tries)
 })
 
+const triggers = (...names: string[]) => [
+  ...ENVOY,
+  policy('a', { ...FOR_ROUTE, retry: { retryOn: { triggers: names } } }),
+]
+
+test.each<[string, Stored[], number[]]>([
+  ['no retries', ENVOY, []],
+  ['retries of connections', triggers('connect-failure', 'reset'), []],
+  ['5xx', triggers('5xx'), [500, 502, 503]],
+  ['two triggers', triggers('retriable-4xx', 'retriable-status-codes'), [409, 503]],
+  ["Envoy Gateway's default triggers", [...ENVOY, GATEWAY_POLICY], [503]],
+  ["Contour's gateway-error", [contour('gateway-error')], [502, 503]],
+  ["Contour's -1", [contour('5xx', '-1')], []],
+])('the statuses whose retry is reported with %s', (_, objects, expected) => {
+  const controller = getController(objects) as RouteController
+  const reported = [200, 409, 500, 502, 503].filter((status) => detectStatusRetry(controller, status).length > 0)
+  expect(reported).toEqual(expected)
+})
+
 const GATE = store('namespaces', 'app', {}, { labels: { 'elbv2.k8s.aws/pod-readiness-gate-inject': 'enabled' } })
 const WITH_NODE_PORT = createService(
   'app/a',
@@ -140,14 +161,61 @@ const node = (name: string, status: string) =>
 const NODES = [node('n0', 'Unknown'), node('n1', 'True'), node('n2', 'True')]
 const alb = (type: string) => ingress('alb', { 'alb.ingress.kubernetes.io/target-type': type })
 
-test("a readiness gate removes only an ALB's add delay", () => {
-  expect(getController([GATE, alb('ip')])).toMatchObject({ addAfterMs: 0, removeAfterMs: 8_000 })
-  expect(getController([GATE, ingress('azure-application-gateway')])).toMatchObject({ addAfterMs: 30_000 })
+const AUTO_MODE_GATE = store(
+  'namespaces',
+  'app',
+  {},
+  { labels: { 'eks.amazonaws.com/pod-readiness-gate-inject': 'enabled' } },
+)
+const AUTO_MODE = ingressClass('alb', 'eks.amazonaws.com/alb')
+const SELF_MANAGED = ingressClass('alb', 'ingress.k8s.aws/alb')
+
+test.each<[string, Stored[], boolean]>([
+  ['an ALB without a label', [alb('ip')], false],
+  ['an ALB without its class, with the usual label', [GATE, alb('ip')], true],
+  ["an ALB without its class, with Auto Mode's label", [AUTO_MODE_GATE, alb('ip')], true],
+  ["AWS's controller with its label", [GATE, SELF_MANAGED, alb('ip')], true],
+  ["AWS's controller with Auto Mode's label", [AUTO_MODE_GATE, SELF_MANAGED, alb('ip')], false],
+  ['Auto Mode with its label', [AUTO_MODE_GATE, AUTO_MODE, alb('ip')], true],
+  ['Auto Mode with the other label', [GATE, AUTO_MODE, alb('ip')], false],
+  [
+    'Auto Mode with the other label, and the option',
+    [settings({ controller: 'alb' }), GATE, AUTO_MODE, alb('ip')],
+    false,
+  ],
+  ['GKE', [ingress('gce')], true],
+  ["Application Gateway with an ALB's label", [GATE, ingress('azure-application-gateway')], false],
+])('whether %s has a readiness gate', (_, objects, expected) => {
+  expect(getController(objects)?.hasReadinessGate ?? false).toBe(expected)
+})
+
+const withNeg = (neg: string, nodePort?: number) =>
+  store(
+    'services',
+    'app/a',
+    { spec: { ports: [{ port: 80, nodePort }] } },
+    { annotations: { 'cloud.google.com/neg': neg } },
+  )
+
+test.each<[string, Stored[], object]>([
+  ['no annotation', [ingress('gce')], { answer: 'pod' }],
+  ['groups for the Ingress', [withNeg('{"ingress": true}', 30_080), ingress('gce')], { answer: 'pod' }],
+  ['no groups', [withNeg('{"ingress":false}', 30_080), ingress('gce')], { answer: 'n1', port: 30_080 }],
+  ['only standalone groups', [withNeg('{"exposed_ports": {"80": {}}}', 30_080), ingress('gce')], { answer: 'n1' }],
+  ['no groups and no node port', [withNeg('{"ingress":false}'), ingress('gce')], { answer: 503 }],
+  [
+    'no groups, for a Gateway',
+    [withNeg('{"ingress":false}', 30_080), gateway('gke-l7-gxlb'), route()],
+    { answer: 'pod' },
+  ],
+])('the targets of GKE with %s', (_, objects, expected) => {
+  expect(sendRequest([...NODES, ...WITH_NODE_PORT, ...objects], 'x.io')).toMatchObject(expected)
 })
 
 test.each<[string, Stored[], object]>([
   ['ip targets', [...WITH_NODE_PORT, alb('ip')], { answer: 'pod', port: 8080 }],
   ['the default, with a node port', [...WITH_NODE_PORT, ingress('alb')], { answer: 'n1', port: 30_080 }],
+  ["Auto Mode's default, with a node port", [...WITH_NODE_PORT, AUTO_MODE, ingress('alb')], { answer: 'pod' }],
   ['the default, without a node port', [ingress('alb')], { answer: 'app/a' }],
   [
     'instance targets without a node port',

@@ -7,6 +7,8 @@ const start = (addAfterMs: number) =>
   startMachine(routeTargetMachine, {
     proxy: 'ingress-controller/node-1',
     group: 'web',
+    routeId: 'Ingress/default/web',
+    service: 'Service/default/web',
     controller: 'alb',
     endpoint: { ip: '10.0.0.1', port: 80 },
     addAfterMs,

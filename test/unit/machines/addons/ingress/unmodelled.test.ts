@@ -59,6 +59,8 @@ describe('the fields of the Gateway API', () => {
         sessionPersistence: null,
       },
       { filters: [redirect] },
+      { timeouts: { request: '1s', backendRequest: '1s' } },
+      { timeouts: { request: '0s', backendRequest: '1s' } },
     ]
     const tls = { mode: 'Terminate', certificateRefs: [{ group: '', kind: 'Secret', name: 'tls' }] }
     const listener = { name: 'a', port: 443, protocol: 'HTTPS', tls, allowedRoutes: { namespaces: { from: 'Same' } } }
@@ -78,6 +80,12 @@ describe('the fields of the Gateway API', () => {
     ['retry.codes[0]', { retry: { attempts: 2, codes: [503] } }],
     ['retry.backoff', { retry: { backoff: '1s' } }],
     ['timeouts.request', { timeouts: { request: '1.5s' } }],
+    ['timeouts.backendRequest', { timeouts: { request: '1s', backendRequest: '1001ms' } }],
+    ['filters[0].requestRedirect.statusCode', { filters: [{ ...redirect, requestRedirect: { statusCode: 200 } }] }],
+    ['filters[0].requestRedirect.scheme', { filters: [{ ...redirect, requestRedirect: { scheme: 'ftp' } }] }],
+    ['filters[0].requestRedirect.port', { filters: [{ ...redirect, requestRedirect: { port: 0 } }] }],
+    ['backendRefs[0]', { filters: [redirect], backendRefs: [backend] }],
+    ['filters[1] URLRewrite', { filters: [redirect, { type: 'URLRewrite', urlRewrite: {} }] }],
     ['timeouts.idle', { timeouts: { idle: '1s' } }],
     ['matches[1]', { matches: [{}, { path: { type: 'RegularExpression', value: '/(?!a)' } }] }],
     ['matches[0]', { matches: [{ path: { type: 'Prefix', value: '/' } }] }],
@@ -193,6 +201,25 @@ describe('annotations', () => {
   )
   test.each(rows)('%s: %s is reported as %j', (key, value, features) => {
     expect(listFeatures(ingress({ [key]: value }, 'traefik'))).toEqual(features)
+  })
+
+  test.each([
+    ['alb', 'alb.ingress.kubernetes.io/listen-ports', '[{"HTTPS":443}]', ['http']],
+    ['alb', 'alb.ingress.kubernetes.io/listen-ports', '[{"HTTP": 80}]', ['https']],
+    ['alb', 'alb.ingress.kubernetes.io/listen-ports', '[{"HTTP": 80}, {"HTTPS": 443}]', []],
+    ['alb', 'alb.ingress.kubernetes.io/certificate-arn', 'arn:aws:acm:1', ['http']],
+    ['gce', 'kubernetes.io/ingress.allow-http', 'false', ['http']],
+    ['gce', 'kubernetes.io/ingress.allow-http', 'true', []],
+    ['nginx', 'kubernetes.io/ingress.allow-http', 'false', []],
+    ['traefik', 'traefik.ingress.kubernetes.io/router.entrypoints', 'websecure', ['http']],
+    ['traefik', 'traefik.ingress.kubernetes.io/router.entrypoints', 'web,websecure', []],
+    ['traefik', 'traefik.ingress.kubernetes.io/router.tls', 'true', ['http']],
+  ])('the class %s with %s: %s reports requests over %j', (className, key, value, schemes) => {
+    const isReported = (scheme: string) =>
+      sendRequest([ingress({ [key]: value }, className)], `${scheme}://x.io`).assumptions.some((each) =>
+        each.startsWith(UNMODELLED),
+      )
+    expect(['http', 'https'].filter(isReported)).toEqual(schemes)
   })
 
   test('the annotations of a Service count only if it is a backend, whichever is applied first', () => {

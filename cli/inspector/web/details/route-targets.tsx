@@ -1,0 +1,37 @@
+/** Shows which pods get the requests of the selected route, Service or proxy, and which are being added or removed. */
+
+import { useMemo } from 'preact/hooks'
+import { groupToMap } from '#actor-model/base/collections'
+import { formatSimulatedTime } from '#actor-model/options/duration'
+import { shortenGeneratedNames } from '#runtime/inspection/pictures/rows/names'
+import { skipOpeningSteps } from '#runtime/inspection/summaries/processes'
+import { listRouteTargets } from '#runtime/inspection/summaries/route-targets'
+import { type PanelProps, showActor } from '../state.ts'
+
+const STATE_CLASSES = { 'being added': 'pending', 'in use': 'good', 'being removed': 'pending' }
+
+export function RouteTargets({ trace, step, selection, select }: PanelProps) {
+  const selected = selection.object ?? selection.component ?? selection.actor
+  const targets = useMemo(
+    () => (selected === undefined ? [] : listRouteTargets(trace, selected, skipOpeningSteps(trace, step))),
+    [trace, selected, step],
+  )
+  if (targets.length === 0) return null
+  return (
+    <section class="scroll fault-facts" aria-label="Targets at this time">
+      {[...groupToMap(targets, ({ route }) => route)].map(([route, ofRoute]) => (
+        <>
+          <h4 class="wrap">Targets of {route}</h4>
+          {ofRoute.map(({ address, name, state, untilMs }) => (
+            <button class="row" onClick={() => select(showActor(address))}>
+              <span class="wrap">
+                {shortenGeneratedNames(trace, name)} <span class={STATE_CLASSES[state]}>{state}</span>
+                {untilMs !== undefined && <span class="muted"> until {formatSimulatedTime(untilMs)}</span>}
+              </span>
+            </button>
+          ))}
+        </>
+      ))}
+    </section>
+  )
+}

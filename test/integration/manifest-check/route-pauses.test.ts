@@ -1,0 +1,42 @@
+/** The manifest check and the controllers of routes: it accepts a vendor's recipe, and suggests a pause that suffices. */
+import { expect, test } from 'vitest'
+import { checkManifests } from '#runtime/public-api/testing'
+import { createManifests, type Rollout } from '../machines/addons/ingress/rollout.ts'
+
+function check(rollout: Rollout) {
+  const manifests = createManifests({ replicas: 2, ...rollout })
+  return checkManifests(manifests as never, { experiments: ['rollout'] })
+}
+
+test.each<Rollout>([
+  { className: 'alb', pauseSeconds: 10, hasGate: true },
+  { className: 'gce', pauseSeconds: 120, graceSeconds: 210 },
+  { className: 'azure-application-gateway', pauseSeconds: 90, graceSeconds: 120 },
+])("the vendor's recipe for $className has no finding", (rollout) => {
+  expect(check(rollout)).toMatchObject({ ok: true, findings: [] })
+})
+
+test.each<[string, Rollout, number, number | undefined, RegExp]>([
+  ['ingress-nginx', { className: 'nginx' }, 5, undefined, /leaves the Service/],
+  ['an ALB', { className: 'alb' }, 10, 40, /8s \(an assumed delay\)\. AWS advises a readiness gate/],
+  ["an ALB's instance targets", { className: 'alb', serviceType: 'NodePort' }, 5, undefined, /leaves the Service/],
+  ['GKE', { className: 'gce' }, 120, 210, /Google advises/],
+])('the suggested pause suits %s', (_, rollout, seconds, graceSeconds, fix) => {
+  const { findings } = check(rollout)
+  const containers = [{ name: 'main', lifecycle: { preStop: { sleep: { seconds } } } }]
+  const spec = { containers, ...(graceSeconds && { terminationGracePeriodSeconds: graceSeconds }) }
+  expect(findings).toMatchObject([
+    {
+      cause: 'dropped-requests',
+      verified: true,
+      fix: expect.stringMatching(fix),
+      patch: { patch: { spec: { template: { spec } } } },
+    },
+  ])
+})
+
+test('a pause that is too short only for the route is reported as not checked', () => {
+  const { measurements } = check({ className: 'alb', pauseSeconds: 5 })
+  const notes = measurements.map(({ message }) => message)
+  expect(notes).toContainEqual(expect.stringMatching(/^not checked: requests through a route .* an AWS ALB/))
+})
