@@ -5,6 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RunAbandonedError } from '#runtime/testing/engine/errors'
+import { isPromiseLike } from '#runtime/testing/engine/task'
 import type { ParsedModelTest } from '#runtime/testing/model/options/test-options'
 
 /** How long to wait for a `setup` or a `teardown` that is under way. */
@@ -26,9 +27,16 @@ export class OpenSystems {
         this.throwIfTornDown(system)
         return action(system, ...rest)
       }
+    const { advance } = test
     this.test = {
       ...test,
       events,
+      ...(advance && {
+        advance: (system, ms) => {
+          this.throwIfTornDown(system)
+          return advance(system, ms)
+        },
+      }),
       setup: () => this.track(this.setUp()),
       teardown: (system) => {
         this.throwIfTornDown(system)
@@ -58,9 +66,17 @@ export class OpenSystems {
     if (!this.systems.has(system)) throw new RunAbandonedError()
   }
 
-  private async setUp(): Promise<unknown> {
+  /** This is async only if the model's `setup` is, because an async model takes no random walks. */
+  private setUp(): unknown {
     this.throwIfClosed()
-    const system = await this.original.setup()
+    const system = this.original.setup()
+    if (isPromiseLike(system)) return this.finishSetUp(system)
+    this.systems.add(system)
+    return system
+  }
+
+  private async finishSetUp(starting: PromiseLike<unknown>): Promise<unknown> {
+    const system = await starting
     this.systems.add(system)
     if (this.isClosed) await this.tearDown(system)
     this.throwIfClosed()

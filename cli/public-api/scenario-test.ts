@@ -23,7 +23,7 @@ export async function runScenarioTest(
   testOptions: ScenarioTestOptions,
   around: <T>(run: () => T) => T = (run) => run(),
 ): Promise<void> {
-  const strategy = { kind: 'seeds', options: resolveScenarioTestOptions(scenario, testOptions) } as const
+  const strategy = resolveScenarioTestOptions(scenario, testOptions)
   const session = findSessionOfEnvironment()
   if (session !== undefined) {
     const real = await withDeepStacks(() => runRealScenario(session, scenario, { options: strategy.options, around }))

@@ -29,6 +29,7 @@ import { respondToRequestAfterException } from '#machines/control-plane/kube-api
 import { notifyOfRepeatedWrites } from '#machines/control-plane/kube-apiserver/storage/write-listeners'
 import { createWebhookCallMachine } from '#machines/control-plane/kube-apiserver/webhooks/call'
 import { NOT_READY_TAINT_KEY } from '#machines/control-plane/kube-controller-manager/controllers/node-lifecycle/taints'
+import { toExternalSystemAddress, toExternalSystemId } from '#protocol/external-system'
 import { hostActor } from '#protocol/host'
 import { CONTROL_PLANE_SYSTEM_ID } from '#protocol/kubectl'
 import { requireProgram } from '#protocol/program-registry'
@@ -191,7 +192,10 @@ function powerOn(
     strict,
     skipIdle,
     environment: features,
-    systemIds: new Map([[CONTROL_PLANE_SYSTEM_ID, getControlPlaneEndpoint(options)]]),
+    systemIds: new Map<string, string>([
+      [CONTROL_PLANE_SYSTEM_ID, getControlPlaneEndpoint(options)],
+      ...options.externalSystems.map(({ name }) => [toExternalSystemId(name), toExternalSystemAddress(name)] as const),
+    ]),
     movesBetweenHosts: (address, machineId) => movesBetweenHosts(options, address, machineId),
     ...(options.controlPlanes > 1 && { isElectionHost: isControlPlaneHost }),
   })

@@ -1,7 +1,9 @@
-/** Names the timers of spawned actors, so that a fault can start just before one fires. */
+/** Names the timers of spawned actors, so that a fault can start just before one fires, or last until one has fired. */
 
 import type { AnyEventObject } from 'xstate'
+import type { Address } from '#actor-model/contract'
 import { formatElapsedTime } from '#actor-model/options/duration'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ActorSnapshot } from '#runtime/actor-system/engines/logic'
 import { DELAYED_SEND, isXStateSnapshot } from '#runtime/actor-system/engines/xstate/snapshot'
 import { StubLogic } from '#runtime/actor-system/engines/xstate/stub'
@@ -26,4 +28,13 @@ export function findTimerName(snapshot: ActorSnapshot | undefined, event: AnyEve
   if (delay === undefined) return `delayed ${event.type}`
   const delayMs = Number(delay)
   return `after ${Number.isNaN(delayMs) ? delay : formatElapsedTime(delayMs)} in ${state}`
+}
+
+/** Lists the milliseconds until each pending timer of an actor fires. Only the timers that the user has written count. */
+export function listRemainingDelays(system: ActorSystem, address: Address): number[] {
+  const actor = system.internals.actors.get(address)
+  if (actor === undefined) return []
+  return actor.timers
+    .filter(({ event }) => findTimerName(actor.snapshot, event) !== undefined)
+    .map(({ due }) => due - system.now)
 }

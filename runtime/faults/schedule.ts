@@ -20,6 +20,7 @@ import { UsageError } from '#actor-model/options/usage-error'
 import { objectKey } from '#protocol/objects'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system/actor-system'
 import { setFaultTimer } from '#runtime/actor-system/fault-operations'
+import { recordStatesAtFault } from '#runtime/actor-system/processes/supervision'
 import { toPodName } from '#runtime/cluster-state/names/pod-name'
 import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membership'
 import { listHits } from './aim.ts'
@@ -204,7 +205,10 @@ export class FaultSchedule {
   }
 
   update(id: number, change: Partial<ScheduledFault>): void {
-    this.save(this.all.with(id - 1, { ...this.get(id), ...change }))
+    const entry = this.get(id)
+    const strikesNow = entry.injected === 0 && (change.injected ?? 0) > 0
+    if (strikesNow) recordStatesAtFault(this.cluster.system.internals, id)
+    this.save(this.all.with(id - 1, { ...entry, ...change }))
   }
 
   /** Adds a pending fault and returns its ID. */

@@ -9,6 +9,7 @@ const BENCHMARKS = new Map<string, { readonly file: string; readonly needsBuild?
   ['envtest', { file: 'envtest.ts', needsBuild: true }],
   ['inspector', { file: 'inspector.ts', needsBuild: true }],
   ['models', { file: 'model-mistakes/main.ts' }],
+  ['mutants', { file: 'mutants/main.ts' }],
   ['overload', { file: 'overload.ts' }],
   ['report', { file: 'report.ts' }],
 ])

@@ -26,8 +26,8 @@ const createScenarioFlags = () =>
     .addOption(
       new Option(
         '--faults <kinds...>',
-        'the faults to inject: none, all, pods (faults in your pods), or kinds from "orrery help faults" (default: from the test; an exported scenario gets crash, power, partition, pause, reset and delay, and faults at the calls that your code makes)',
-      ).choices(['none', 'all', 'pods', ...FAULT_KINDS]),
+        'the faults to inject: default (faults at the calls that your code makes, and crash, power, partition, pause, reset and delay at random), none, all, pods (faults in your pods), or kinds from "orrery help faults" (without this flag: from the test; an exported scenario gets default)',
+      ).choices(['default', 'none', 'all', 'pods', ...FAULT_KINDS]),
     )
     .option(
       '--budget <limit>',
@@ -36,7 +36,7 @@ const createScenarioFlags = () =>
     )
     .option(
       '--every <duration>',
-      'the mean simulated time between random faults (default: from the scenario, or 30s)',
+      'the mean simulated time between random faults, which come one at a time (default: from the scenario, or 30s)',
       parseDurationFlag,
     )
     .option(

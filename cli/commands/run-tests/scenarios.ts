@@ -13,12 +13,14 @@
 import { groupBy } from '#actor-model/base/collections'
 import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
 import { isShownOnPass } from '#runtime/cluster-state/queries/assumptions'
+import { formatMachineCoverage } from '#runtime/testing/engine/coverage/machines'
 import { runTaskAsync } from '#runtime/testing/engine/task'
 import { addWarnings, createDiagnostic, type Diagnostic, judge, type Verdict } from '#runtime/testing/engine/verdict'
 import { formatModelCoverage } from '#runtime/testing/graph/coverage'
 import { planModelTest } from '#runtime/testing/model/planning/test-plan'
 import type { ModelTestCoverage } from '#runtime/testing/model/run-model'
 import { listRunResults } from '#runtime/testing/model/running/path-results'
+import { ONE_AT_A_TIME_NOTE } from '#runtime/testing/search/random-coverage'
 import { driveSearch, getHarmKey, type SearchPacer } from '#runtime/testing/search/search'
 import type { CheckScenarioOptions } from '#runtime/testing/search/seeds'
 import { warnOfUnusedAcceptedFindings } from '#runtime/testing/search/systematic/accepted'
@@ -51,7 +53,7 @@ import {
   withOmissions,
   withTestOptions,
 } from '../../testing/runs/declared-tests.ts'
-import { applyModelOverrides, type ModelOverrides } from '../../testing/runs/model-overrides.ts'
+import { applyModelOverrides, getSearchKind, type ModelOverrides } from '../../testing/runs/model-overrides.ts'
 import { runModelCode } from '../../testing/runs/recorded-model.ts'
 import { readRecording } from '../../testing/runs/recording.ts'
 import type { RunRecording, ScenarioSetup } from '../../testing/runs/recording-setup.ts'
@@ -111,7 +113,8 @@ export async function checkScenarios(
   const startsThreadsOnDemand = scenarios.every(({ model }) => model !== undefined)
   const scopes = await withJobRunner({ ...flags, startsThreadsOnDemand }, (runner) =>
     runInOwnScopes(scenarios, async (scenario) => {
-      const setup = createScenarioSetup(scenario, overrides, withTestOptions(strategy, scenario))
+      const search = withTestOptions(strategy, scenario)
+      const setup = createScenarioSetup(scenario, overrides, search)
       const searchesLeft = scenarios.length - outcomes.length
       timer.startSearch(scenario.name, searchesLeft, runner.threads)
       if (scenario.plannedCoverage !== undefined)
@@ -127,7 +130,10 @@ export async function checkScenarios(
       const outcome = applyStrictMode(verdict, flags)
       if (flags.json !== true) {
         printOutcome(scenario, outcome, toExitCode(outcome, runner), outcomes)
-        if (hasSparedContainers(outcome, withTestOptions(strategy, scenario))) printLine(SPARED_CONTAINERS_NOTE)
+        if (hasSparedContainers(outcome, search)) printLine(SPARED_CONTAINERS_NOTE)
+        // A user who has typed `--faults none` needs no reminder.
+        if (strategy.options.faults !== 'none' && hasSparedUserCode(outcome, scenario, search))
+          printLine(NO_FAULTS_NOTE)
       }
       outcomes.push(outcome)
       exitCodes.push(toExitCode(outcome, runner))
@@ -151,7 +157,7 @@ export async function confirmScenarios(
   const outcomes: ScenarioOutcome[] = []
   const scopes = await runInOwnScopes(scenarios, async (scenario) => {
     const search = withTestOptions({ kind: 'seeds', options }, scenario)
-    const settings = { options: search.options as CheckScenarioOptions, overrides }
+    const settings = { options: search.options, overrides }
     const confirmation = isLoadedModel(scenario)
       ? confirmModel(session, scenario, { ...options, warnings: flags.loadedConfig?.values.warnings })
       : runRealScenario(session, scenario, settings).then((run) => run.verdict)
@@ -341,6 +347,17 @@ function hasSparedContainers({ status, coverage }: Verdict, search: SearchSetup)
   return (kinds.includes('crash') || kinds.includes('pause')) && !kinds.includes('pods')
 }
 
+const NO_FAULTS_NOTE =
+  '  No faults:     your code ran without faults, so this pass does not show that it survives any. To inject them, add --faults default.'
+
+/** Whether a test with a controller, spawned machine or program of the user has passed without a fault search. */
+function hasSparedUserCode({ ok, coverage }: Verdict, { model }: LoadedScenario, search: SearchSetup): boolean {
+  const hasUserCode = coverage.hits !== undefined
+  if (!ok || !hasUserCode || search.kind !== 'seeds') return false
+  if (model === undefined) return search.options.faults === 'none'
+  return (getSearchKind(applyModelOverrides(model, search.options)) ?? 'none') === 'none'
+}
+
 const toExitCode = (outcome: ScenarioOutcome, { isInterrupted }: JobRunner): number =>
   outcome.complete || !isInterrupted ? getExitCode(outcome) : EXIT_CODES.interrupted
 
@@ -379,9 +396,13 @@ const FIRST_CALLS_NOTE =
   'Fault points:  only the first call from each place in your code got faults. To try every call, use --systematic.'
 
 function formatCoverage({ ok, coverage }: Verdict): string[] {
-  const notes = ok && coverage.points?.tried ? [FIRST_CALLS_NOTE] : []
+  const machines = ok ? formatMachineCoverage(coverage) : []
+  const notes: string[] = []
+  if (ok && coverage.points?.tried) notes.push(FIRST_CALLS_NOTE)
+  if (ok && coverage.randomFaults !== undefined) notes.push(ONE_AT_A_TIME_NOTE)
+  notes.push(...machines)
   if ('paths' in coverage) return [...formatModelTestCoverage(coverage as ModelTestCoverage), ...notes]
-  return 'singles' in coverage ? formatFaultCoverage(coverage as FaultCoverage).split('\n') : notes
+  return 'singles' in coverage ? [...formatFaultCoverage(coverage as FaultCoverage).split('\n'), ...machines] : notes
 }
 
 function toReportedTest(outcome: ScenarioOutcome, { loadedConfig }: ConfigFlag): ReportedTest {

@@ -4,6 +4,7 @@ import { relative } from 'node:path'
 import type { RunnerTask } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { getDiagnosticKey, type Verdict } from '#runtime/testing/engine/verdict'
+import { describeSkippedMidTimerPath } from '#runtime/testing/model/paths/mid-timer-paths'
 import { listEventKeys } from '#runtime/testing/model/paths/path'
 import { endRepeatedCase } from '#runtime/testing/model/repeated-failures'
 import type { PathOutcome } from '#runtime/testing/model/running/path-run'
@@ -31,13 +32,17 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
   return async (judged, task) => {
     if ('repeated' in judged) {
       const { note, skip } = judged.repeated
-      const lines = judged.verdict ? formatWarningsAndUnchecked(omitShownWarnings(judged.verdict)) : []
+      const lines = judged.verdict ? formatWarningsAndUnchecked(omitShownWarnings(judged.verdict), 'none') : []
       const remarks = lines.join('\n')
       // A reporter shows the note of a skipped case on one line, if at all.
       if (skip !== undefined && remarks !== '') console.warn(filterText(remarks))
       return endRepeatedCase({ note: filterText(note), skip }, skip === undefined ? filterText(remarks) : '')
     }
     const { verdict, failed, runner } = judged
+    const { skippedWalks, skippedMidTimerPaths = [] } = verdict.coverage
+    if (verdict.ok && skippedWalks !== undefined)
+      console.info(`${name}: The random walks were skipped. ${skippedWalks}`)
+    for (const path of skippedMidTimerPaths) console.info(filterText(`${name}: ${describeSkippedMidTimerPath(path)}`))
     // Node.js's test runner has no task, and runs each test file as the main module of a process.
     const file = task?.file?.filepath ?? process.argv[1] ?? ''
     // Each case that passes on a real cluster says so, which must not read like the verdict of the whole model.

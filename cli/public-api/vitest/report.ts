@@ -3,9 +3,11 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { isManifestRefusal } from '#runtime/cluster/install/refused-manifests'
+import { formatMachineCoverage } from '#runtime/testing/engine/coverage/machines'
 import { explainFailure } from '#runtime/testing/engine/diagnostics/explain'
 import type { FinishedRun } from '#runtime/testing/engine/run'
 import { type Diagnostic, type Verdict } from '#runtime/testing/engine/verdict'
+import { hasTooFewRandomFaults, ONE_AT_A_TIME_NOTE } from '#runtime/testing/search/random-coverage'
 import { formatAssumptionSummary, TestNoteSelector } from '../../output/assumptions.ts'
 import { filterText } from '../../output/filter.ts'
 import { UnsafeLinkError } from '../../output/links.ts'
@@ -46,7 +48,8 @@ function findEarlierRefusal({ name, file }: TestIdentity, error: unknown): strin
 }
 
 /**
- * Throws unless the test has passed. A pass prints only its warnings and unmodelled behaviour.
+ * Throws unless the test has passed. A pass prints only its warnings, unmodelled behaviour, how many transitions of
+ * each spawned machine a search has taken, and a note if far fewer random faults came than `every` asks for.
  *
  * @param reproduce Returns the run of the first failure, or only its error if it had no simulated cluster.
  * @throws {Error} With the report. After a failed assertion it is that assertion's error, so vitest shows its diff.
@@ -57,14 +60,18 @@ export async function assertVerdict<F extends Diagnostic>(
   reproduce: (failure: F) => RecordedRun | UnrecordedRun,
 ): Promise<void> {
   const { name } = test
+  const acceptedFile = test.operatorCommand === undefined ? 'none' : 'option'
   const { assumptions, warnings } = noteSelector.select(verdict, test)
   const notes = [
-    ...formatWarningsAndUnchecked({ ...verdict, warnings }),
+    ...formatWarningsAndUnchecked({ ...verdict, warnings }, acceptedFile),
     ...formatAssumptionSummary(assumptions, { hasFailed: verdict.status === 'failed' }),
   ]
   const realCluster = formatRealCluster(verdict)
   if (verdict.ok) {
     if (notes.length > 0) console.warn(filterText(notes.join('\n')))
+    const limits = formatMachineCoverage(verdict.coverage)
+    if (hasTooFewRandomFaults(verdict.coverage)) limits.unshift(ONE_AT_A_TIME_NOTE)
+    if (limits.length > 0) console.log(filterText(limits.join('\n')))
     // A reporter may hide the console output of a test that has passed.
     if (realCluster.length > 0) printErrorLineSync([`PASS  ${name}`, ...realCluster].join('\n'))
     return
@@ -82,21 +89,23 @@ export async function assertVerdict<F extends Diagnostic>(
   const lines =
     'cluster' in run
       ? [
-          ...formatFailure(name, explainFailure(run.cluster, failure)),
+          ...formatFailure(name, explainFailure(run.cluster, failure), { acceptedFile }),
           ...realCluster,
           ...(await saveResults(test, run)),
         ]
       : [...formatUnrecordedFailure(name, failure, run), ...realCluster]
   // A systematic search can find several independent bugs, and several warnings can fail a test.
   const others = verdict.failures.slice(1).filter(({ harms, id }) => (harms ?? id) !== undefined)
-  const message = [...lines, ...others.flatMap((other) => formatFailure(name, other)), ...notes].join('\n')
+  const message = [...lines, ...others.flatMap((other) => formatFailure(name, other, { acceptedFile })), ...notes].join(
+    '\n',
+  )
   if (failure.kind === 'assertion' && error instanceof Error) throw withMessage(error, message)
   throw createReportError(message, error, { isInternal: failure.kind === 'internal' })
 }
 
 /** Among the systems without a cluster, only a simulation has a seed, a simulated time and faults. */
 function formatUnrecordedFailure(name: string, failure: Diagnostic, { isSimulation }: UnrecordedRun): string[] {
-  if (isSimulation) return formatFailure(name, failure)
+  if (isSimulation) return formatFailure(name, failure, { acceptedFile: 'none' })
   return [`FAIL  ${name}`, ...[failure.message, ...failure.details].map((line) => `  ${line}`)]
 }
 

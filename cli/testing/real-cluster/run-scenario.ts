@@ -4,13 +4,14 @@ import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/opti
 import { parseRunOptions } from '#runtime/testing/engine/run-options'
 import { judge, type Verdict } from '#runtime/testing/engine/verdict'
 import type { CheckScenarioOptions } from '#runtime/testing/search/seeds'
+import type { ExploreFaultsOptions } from '#runtime/testing/search/systematic/explore-faults'
 import { createScenarioSetup, locateError, ScenarioRunner } from '../runs/run-scenario.ts'
 import type { LoadedScenario } from '../test-files/load.ts'
 import type { RealClusterSession } from './session.ts'
 
 interface RealScenarioSettings {
   /** The options of the search that the simulator would run. */
-  readonly options: CheckScenarioOptions
+  readonly options: CheckScenarioOptions | ExploreFaultsOptions
   readonly overrides?: Partial<ResolvedClusterOptions>
   /** Wraps the synchronous run. */
   readonly around?: <T>(run: () => T) => T

@@ -10,6 +10,7 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
 import { mergeWarningLevels, type WarningLevels } from '#runtime/cluster/config/warnings'
 import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
+import { parseRunOptions } from '#runtime/testing/engine/run-options'
 import {
   addWarnings,
   createDiagnostic,
@@ -18,6 +19,7 @@ import {
   type Warning,
 } from '#runtime/testing/engine/verdict'
 import { formatModelCoverage } from '#runtime/testing/graph/coverage'
+import { describeSkippedMidTimerPath } from '#runtime/testing/model/paths/mid-timer-paths'
 import type { ModelTestCoverage } from '#runtime/testing/model/run-model'
 import { InvalidInputError } from '../../common/errors.ts'
 import { rejectFlags } from '../../input/options.ts'
@@ -210,24 +212,39 @@ export function rejectManifestsForModel({ initialManifests }: LoadedScenario): v
     throw new InvalidInputError('a model creates its own cluster; set the namespace in its `cluster` option')
 }
 
-/** Uses the options of a `scenarioTest` call wherever the command line does not set one. */
+/**
+ * Uses the options of a `scenarioTest` call wherever the command line does not set one. If the flags select the other
+ * kind of search (random or systematic), the options of the test's own search are discarded, as for a model.
+ */
 export function withTestOptions(search: SearchSetup, scenario: LoadedScenario): SearchSetup {
   const { testOptions } = scenario
   if (testOptions === undefined) return search
   const given = Object.fromEntries(Object.entries(search.options).filter(([, value]) => value !== undefined))
-  if (search.kind === 'seeds')
-    return { ...search, options: resolveScenarioTestOptions(scenario, { ...testOptions, ...given }) }
-  const { faults, every, until, seeds, budget, ...common } = resolveScenarioTestOptions(scenario, testOptions)
-  return { ...search, options: { ...common, ...given } }
+  if (search.kind === 'systematic') {
+    const own = resolveScenarioTestOptions(scenario, testOptions)
+    const kept = own.kind === 'systematic' ? own.options : parseRunOptions(own.options)
+    return { ...search, options: { ...kept, seed: own.options.seed, ...given } }
+  }
+  const replacesSystematic = testOptions.systematic && ['faults', 'every', 'until'].some((name) => name in given)
+  const kept = replacesSystematic ? { ...parseRunOptions(testOptions), seed: testOptions.seed } : testOptions
+  return resolveScenarioTestOptions(scenario, { ...kept, ...given })
 }
 
 /** Formats a model's coverage. A state or transition counts only if the step that reached it has passed. */
 export function formatModelTestCoverage(coverage: ModelTestCoverage & { readonly bounded?: boolean }): string[] {
-  const { paths, states, singles, pairs, bounded, faults, hits, skippedPaths } = coverage
+  const { paths, states, singles, pairs, bounded, faults, hits, skippedPaths, skippedRuns, walks, skippedWalks } = coverage
   return [
     `Model:         ${pluralize(paths, 'path')}, ${formatModelCoverage(coverage)}${bounded ? ' (bounded)' : ''}`,
+    ...(walks > 0 ? [`Walks:         ${pluralize(walks, 'random walk')}`] : []),
+    ...(skippedWalks ? [`Walks:         skipped. ${skippedWalks}`] : []),
+    ...(coverage.skippedMidTimerPaths ?? []).map((path) => `Skipped:       ${describeSkippedMidTimerPath(path)}`),
     ...(skippedPaths
       ? [`Skipped:       ${pluralize(skippedPaths, 'path')}, in which an overlapping command was refused`]
+      : []),
+    ...(skippedRuns
+      ? [
+          `Skipped:       ${pluralize(skippedRuns, 'run')} of the fault search, in which an overlapping command was refused`,
+        ]
       : []),
     ...(states.unreached.length > 0 ? [`Not reached:   ${states.unreached.join(', ')}`] : []),
     ...(hits !== undefined && faults > 0 ? [`Hit your code: ${hits} of ${pluralize(faults, 'injected fault')}`] : []),

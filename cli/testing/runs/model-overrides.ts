@@ -15,7 +15,8 @@ export type ModelOverrides = {
   readonly [Name in (typeof OVERRIDABLE_OPTIONS)[number] | 'warnings']?: Model[Name] | undefined
 }
 
-function getSearchKind(options: ModelOverrides): 'none' | 'systematic' | 'random' | undefined {
+/** Returns the fault search that options select, or undefined if they say nothing of faults. */
+export function getSearchKind(options: ModelOverrides): 'none' | 'systematic' | 'random' | undefined {
   if (options.faults === 'none') return 'none'
   if (options.systematic) return 'systematic'
   return options.faults || RANDOM_FAULT_OPTIONS.some((name) => options[name] !== undefined) ? 'random' : undefined

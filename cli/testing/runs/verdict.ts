@@ -10,6 +10,7 @@ import { addLabel } from '#runtime/cluster-state/queries/read-log'
 import { describeFault, type Fault } from '#runtime/faults/kinds'
 import { formatCauses, formatFaults } from '#runtime/inspection/explanations/format'
 import {
+  adviseOnDifferences,
   type Coverage,
   type Diagnostic,
   formatLookAhead,
@@ -85,11 +86,17 @@ export function formatRealCluster({ realCluster }: Pick<Verdict, 'realCluster'>)
 
 const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  ')
 
+/**
+ * How a user names the file of accepted findings: with a flag of `orrery test`, with an option of `operatorTest`, or not
+ * at all, as in a `scenarioTest` under a test runner.
+ */
+export type AcceptedFile = 'flag' | 'option' | 'none'
+
 /** Formats a failure: its message, time, explanation and recent faults, and the minimal set of faults that reproduces it. */
 export function formatFailure(
   name: string,
   failure: Diagnostic & Partial<Counterexample>,
-  { realCluster }: Pick<Verdict, 'realCluster'> = {},
+  { realCluster, acceptedFile }: Pick<Verdict, 'realCluster'> & { readonly acceptedFile?: AcceptedFile } = {},
 ): string[] {
   const { seed, atMs, kind, explanation, programActivity = [], faults = [], exposedBy = [] } = failure
   const origin = realCluster ? `context ${realCluster.context}` : `seed ${seed}`
@@ -105,16 +112,19 @@ export function formatFailure(
     ...heading,
     ...faults.map(heading.length > 0 ? formatListedFault : formatLabelledFault),
     ...(exposedBy.length > 0 ? [`  Exposed by: ${exposedBy.join(', ')}`] : []),
-    ...formatAcceptedFileEntry(failure),
+    ...formatAcceptedFileEntry(failure, acceptedFile),
+    ...(acceptedFile === 'none' ? adviseOnDifferences(failure).map(indent) : []),
   ]
 }
 
 /** Formats the YAML that the user can add to the `--accepted` file to mark this failure as known. */
-export const formatAcceptedFileEntry = ({ harms = [], exposedBy = [] }: Partial<Counterexample>): string[] =>
-  exposedBy.length === 0 ? [] : formatAcceptedEntries(harms, exposedBy)
+export const formatAcceptedFileEntry = (
+  { harms = [], exposedBy = [] }: Partial<Counterexample>,
+  file: AcceptedFile = 'flag',
+): string[] => (exposedBy.length === 0 ? [] : formatAcceptedEntries(harms, file, exposedBy))
 
-function formatAcceptedEntries(harms: readonly Harm[], exposedBy?: readonly string[]): string[] {
-  if (harms.length === 0) return []
+function formatAcceptedEntries(harms: readonly Harm[], file: AcceptedFile, exposedBy?: readonly string[]): string[] {
+  if (harms.length === 0 || file === 'none') return []
   const entries = groupBy(harms, ({ property, object }) => `${property} ${object}`).map((group) => {
     const [{ property, object }] = group
     const differences = [...new Set(group.flatMap(({ difference }) => difference ?? []))]
@@ -129,7 +139,8 @@ function formatAcceptedEntries(harms: readonly Harm[], exposedBy?: readonly stri
     },
   })
   const yaml = document.toString({ lineWidth: 0, flowCollectionPadding: false })
-  return ['  To accept it, add this with a reason to the file of --accepted:', ...indent(indent(yaml)).split('\n')]
+  const setting = file === 'flag' ? '--accepted' : 'the option `accepted`'
+  return [`  To accept it, add this with a reason to the file of ${setting}:`, ...indent(indent(yaml)).split('\n')]
 }
 
 function formatHowFailureWasFound({
@@ -159,14 +170,14 @@ const formatListedFault = (fault: Fault): string =>
   `  ${(typeof fault.start === 'number' ? formatSimulatedTime(fault.start) : '').padStart(10)}  ${describeFault(fault)}`
 
 /** The warnings, and the reasons why something was not checked. */
-export function formatWarningsAndUnchecked({
-  warnings,
-  inconclusive,
-}: Pick<Verdict, 'warnings' | 'inconclusive'>): string[] {
+export function formatWarningsAndUnchecked(
+  { warnings, inconclusive }: Pick<Verdict, 'warnings' | 'inconclusive'>,
+  acceptedFile: AcceptedFile = 'flag',
+): string[] {
   const format = (label: string) => (diagnostic: Diagnostic) => [
     `${colorize('yellow', label)}  ${formatMessage(diagnostic)}`,
     ...diagnostic.details.map(indent),
-    ...formatAcceptedEntries(diagnostic.harms ?? []),
+    ...formatAcceptedEntries(diagnostic.harms ?? [], acceptedFile),
   ]
   return [...warnings.flatMap(format('WARN')), ...inconclusive.flatMap(format('NOT CHECKED'))]
 }

@@ -5,18 +5,28 @@ import { checkArguments } from '#actor-model/options/arguments'
 import type { Duration } from '#actor-model/options/duration'
 import { millisecondsSchema, parseOptions, REAL_TIMEOUT_CURES } from '#actor-model/options/parse'
 import { UsageError } from '#actor-model/options/usage-error'
-import { callbackSchema, closedObject, optionsObjectSchema, stringSchema } from '#base/schema'
+import { booleanSchema, callbackSchema, closedObject, optionsObjectSchema, stringSchema } from '#base/schema'
 import { withConfiguredWarnings } from '#runtime/cluster/config/warnings'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
+import { SYSTEMATIC_OPTIONS } from '#runtime/testing/model/options/test-options'
 import { MAX_TIMEOUT_MS } from '#runtime/testing/model/test-model'
-import type { Scenario, ScenarioBody } from '#runtime/testing/scenario/scenario'
+import { rejectClusterAsOptions, type Scenario, type ScenarioBody } from '#runtime/testing/scenario/scenario'
 import { type CheckScenarioOptions, checkScenarioEntries } from '#runtime/testing/search/seeds'
+import { type ExploreFaultsOptions, exploreFaultsEntries } from '#runtime/testing/search/systematic/explore-faults'
 
 /**
- * The last argument of `scenarioTest`, which sets random faults, timeouts and warnings. Its `within` and `stableFor`
+ * The last argument of `scenarioTest`, which sets faults, timeouts and warnings. Its `within` and `stableFor`
  * are the defaults for every `eventually` and `waitForReady` in the scenario.
  */
-export interface ScenarioTestOptions extends CheckScenarioOptions {
+export interface ScenarioTestOptions
+  extends CheckScenarioOptions,
+    Pick<ExploreFaultsOptions, (typeof SYSTEMATIC_OPTIONS)[number]> {
+  /**
+   * Injects faults at each API write, as `exploreFaults` does, and not at random times. `faults`, `budget` and `seeds`
+   * then have the meanings and defaults of that function. The options `controllers`, `depth`, `faultDuration`,
+   * `compareFinalState` and `ignoredFields` need this one. Default false.
+   */
+  readonly systematic?: boolean | undefined
   /**
    * How many times to run the scenario, with consecutive seeds that start at `seed`. The default is 1, or 10 with
    * random faults.
@@ -35,7 +45,17 @@ export interface ScenarioTestOptions extends CheckScenarioOptions {
   readonly realTimeout?: Duration | undefined
 }
 const realTimeoutSchema = v.optional(millisecondsSchema, '10m')
-const optionsSchema = closedObject({ ...checkScenarioEntries, realTimeout: realTimeoutSchema }, REAL_TIMEOUT_CURES)
+const optionsSchema = closedObject(
+  {
+    ...checkScenarioEntries,
+    ...v.pick(v.object(exploreFaultsEntries), SYSTEMATIC_OPTIONS).entries,
+    // Without its default, because an external operator has another.
+    depth: v.optional(exploreFaultsEntries.depth.wrapped),
+    systematic: v.optional(booleanSchema),
+    realTimeout: realTimeoutSchema,
+  },
+  REAL_TIMEOUT_CURES,
+)
 
 /** The two ways to call `scenarioTest`. */
 export interface ScenarioTest {
@@ -61,6 +81,7 @@ export function createScenarioTest(
       throw new UsageError(
         "scenarioTest takes a name, cluster options and a function: scenarioTest('…', {}, ({ run }) => …)",
       )
+    rejectClusterAsOptions('scenarioTest', second)
     // The keys are checked when the case runs, because an exception here would stop the other tests of the file.
     if (typeof first !== 'string')
       checkArguments('scenarioTest(scenario, options)', arguments, [v.unknown(), optionsObjectSchema])
@@ -81,12 +102,30 @@ export function createScenarioTest(
   }
 }
 
-/** Applies the defaults of `scenarioTest`. @throws {UsageError} When an option is invalid. */
-export function resolveScenarioTestOptions(scenario: Scenario, testOptions: ScenarioTestOptions): CheckScenarioOptions {
-  const { realTimeout, ...options } = parseOptions(optionsSchema, testOptions, 'scenarioTest')
+/** The search that the options of a `scenarioTest` select. */
+type ScenarioSearch =
+  | { readonly kind: 'seeds'; readonly options: CheckScenarioOptions }
+  | { readonly kind: 'systematic'; readonly options: ExploreFaultsOptions }
+
+/** Applies the defaults of `scenarioTest`. @throws {UsageError} When an option is invalid, or would have no effect. */
+export function resolveScenarioTestOptions(scenario: Scenario, testOptions: ScenarioTestOptions): ScenarioSearch {
+  const { realTimeout, systematic, ...options } = parseOptions(optionsSchema, testOptions, 'scenarioTest')
+  const rejectOptions = (names: readonly (keyof ScenarioTestOptions)[], need: string): void => {
+    const given = names.find((name) => testOptions[name] !== undefined)
+    if (given !== undefined) throw new UsageError(`scenarioTest: ${given} needs ${need}`)
+  }
+  if (!systematic) rejectOptions(SYSTEMATIC_OPTIONS, 'systematic: true')
+  // As in a model, `faults: 'none'` turns a search off without removing its options.
+  if (systematic && options.faults !== 'none') {
+    rejectOptions(['every', 'until'], 'random faults: leave "systematic" off')
+    const { every, until, ...systematicOptions } = options
+    // The search checks the kinds of fault, and supplies its own defaults.
+    return { kind: 'systematic', options: systematicOptions as ExploreFaultsOptions }
+  }
+  const { controllers, depth, faultDuration, compareFinalState, ignoredFields, ...randomOptions } = options
   const wantsFaults = [scenario.faultProfile, options.budget, options.every, options.until].some(
     (each) => each !== undefined,
   )
   const { faults = wantsFaults ? undefined : 'none' } = options
-  return { ...options, faults, seeds: options.seeds ?? (faults === 'none' ? 1 : 10) }
+  return { kind: 'seeds', options: { ...randomOptions, faults, seeds: options.seeds ?? (faults === 'none' ? 1 : 10) } }
 }

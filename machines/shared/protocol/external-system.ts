@@ -8,6 +8,8 @@ import type { CallClass } from './packet.ts'
 export const EXTERNAL_SYSTEMS_HOST = 'external'
 export const toExternalSystemAddress = (name: string): ActorAddress<ExternalSystemProtocol> =>
   `external-${name}/${EXTERNAL_SYSTEMS_HOST}`
+/** The XState system ID under which a spawned machine finds an external system of its cluster. */
+export const toExternalSystemId = (name: string): string => `orrery.external.${name}`
 
 export interface ExternalRequest {
   readonly type: 'external.request'
@@ -39,6 +41,7 @@ export interface ExternalFailure {
   readonly message: string
 }
 export type ExternalResponse = ExternalResult | ExternalException | ExternalFailure
+export const EXTERNAL_RESPONSE_TYPES = ['external.result', 'external.exception', 'external.failure']
 
 /** Each external system has its own machine, whose id is also its role. */
 export interface ExternalSystemProtocol {

@@ -5,11 +5,11 @@
  */
 import { type ActorSpec, type Address, getAddressHost } from '#actor-model/contract'
 import type { ActorSnapshot } from '../engines/logic.ts'
-import type { XStateActorSnapshot } from '../engines/xstate/snapshot.ts'
+import { findXStateSnapshot, type XStateActorSnapshot } from '../engines/xstate/snapshot.ts'
 import { TEST_ADDRESS } from '../state/scheduling.ts'
-import type { ActorSystemState, HostState, Supervision } from '../state/state.ts'
+import type { ActorSystemState, HostState, StatesAtFault, Supervision } from '../state/state.ts'
 import { formatStateValue } from '../statechart/state-value.ts'
-import { terminateActor } from './lifecycle.ts'
+import { listActorSubtree, terminateActor } from './lifecycle.ts'
 
 export const findSupervision = ({ hosts }: ActorSystemState, process: Address): Supervision | undefined =>
   hosts.get(getAddressHost(process))?.supervised?.get(process)
@@ -40,6 +40,7 @@ export function saveSupervision({ hosts }: ActorSystemState, process: Address, s
 }
 
 const MAX_RECENT_STATES = 6
+const MAX_RECENT_FAULTS = 3
 
 /**
  * Keeps what a failure's report says about a step of a user's machine. A snapshot could not, because a crash discards it.
@@ -60,9 +61,44 @@ export function recordSupervisedStep(
   if (formatStateValue(value) !== formatStateValue(before?.value ?? {})) {
     const isRestart = before === undefined && parent === undefined && countRestarts(state, root) > 0
     const entered = { value, atMs: state.now, childId: parent && self.id, isRestart }
-    updated = { ...updated, recentStates: [...(supervision.recentStates ?? []), entered].slice(-MAX_RECENT_STATES) }
+    const recentStates = [...(supervision.recentStates ?? []), entered].slice(-MAX_RECENT_STATES)
+    const statesAtFaults = supervision.statesAtFaults?.map((each) =>
+      each.following.length < MAX_RECENT_STATES ? { ...each, following: [...each.following, entered] } : each,
+    )
+    updated = { ...updated, recentStates, ...(statesAtFaults && { statesAtFaults }) }
   }
   if (updated !== supervision) saveSupervision(state, root, updated)
+}
+
+/**
+ * Keeps the states of every supervised process at the moment that a fault first takes effect. A test may fail minutes
+ * later, when the recent states no longer say anything about the fault.
+ */
+export function recordStatesAtFault(state: ActorSystemState, faultId: number): void {
+  const processes = [...state.hosts.values()].flatMap(({ supervised }) => [...(supervised ?? [])])
+  for (const [process, supervision] of processes) {
+    if (supervision.hasEnded) continue
+    const earlier = supervision.statesAtFaults?.filter((each) => each.faultId !== faultId) ?? []
+    const latest = { faultId, atMs: state.now, active: listActiveMachines(state, process, supervision), following: [] }
+    saveSupervision(state, process, { ...supervision, statesAtFaults: [...earlier, latest].slice(-MAX_RECENT_FAULTS) })
+  }
+}
+
+/** Lists the process's own machine, and then its child machines, beginning with the one that has last changed its state. */
+function listActiveMachines(
+  state: ActorSystemState,
+  process: Address,
+  { recentStates = [] }: Supervision,
+): StatesAtFault['active'] {
+  const machines = listActorSubtree(state, process).flatMap((address) => {
+    const snapshot = findXStateSnapshot(state, address)
+    if (snapshot?.xstate.status !== 'active') return []
+    const { parent, self, logic } = snapshot.identity
+    return logic === undefined ? { value: snapshot.value, childId: parent && self.id } : []
+  })
+  const findLastChange = (childId: string | undefined): number =>
+    childId === undefined ? recentStates.length : recentStates.findLastIndex((each) => each.childId === childId)
+  return machines.sort((a, b) => findLastChange(b.childId) - findLastChange(a.childId))
 }
 
 /** Ends the supervisor of a process, if it has one, so that neither a crash nor a boot starts the process again. */

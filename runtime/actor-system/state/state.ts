@@ -13,7 +13,7 @@
  * open call or stream.
  */
 
-import type { EventObject, StateValue } from 'xstate'
+import type { AnyStateMachine, EventObject, StateValue } from 'xstate'
 import type { ActorSpec } from '#actor-model/actor-definition'
 import { SortedMap } from '#actor-model/base/sorted-map'
 import type { Address } from '#actor-model/contract'
@@ -61,6 +61,8 @@ export interface ActorSystemState {
   watchedActors: WeakMap<ActorIncarnation, ActorSnapshot | undefined> | undefined
   /** By the id of each machine that is being counted, and then by address and state. Forks inherit the counts. */
   entryCounts: SortedMap<SortedMap<EntryCount>> | undefined
+  /** By the address of each spawned actor and the ID of each machine in its tree. Only reports read this. */
+  takenTransitions: SortedMap<TakenTransitions> | undefined
   readonly hosts: Map<string, HostState>
   readonly streams: Map<number, OpenStream>
   /** The number of open channels to each address, so that termination can skip the search when there are none. */
@@ -179,6 +181,8 @@ export interface Supervision extends SupervisionSpec {
   readonly hasEnded: boolean
   /** The last states that the process and its child machines have entered, oldest first. Only reports read this. */
   readonly recentStates?: readonly EnteredState[]
+  /** What the process was doing when the last faults struck, oldest first. Only reports read this. */
+  readonly statesAtFaults?: readonly StatesAtFault[]
   /** Whether the test has sent an event to one of the machines of the process. Only reports read this. */
   readonly hasEventsFromTest?: boolean
 }
@@ -190,6 +194,25 @@ export interface EnteredState {
   readonly childId: string | undefined
   /** Whether the process has restarted into this state. */
   readonly isRestart: boolean
+}
+
+export interface StatesAtFault {
+  readonly faultId: number
+  readonly atMs: number
+  /** The states of the process's machine, and then of its child machines. The list is empty if the process was down. */
+  readonly active: readonly Pick<EnteredState, 'value' | 'childId'>[]
+  /** The first states that the process and its child machines have entered since. */
+  readonly following: readonly EnteredState[]
+}
+
+/** The transitions that the actors of one of the user's machines have taken, within the tree of one spawned actor. */
+export interface TakenTransitions {
+  readonly root: Address
+  readonly machine: AnyStateMachine
+  /** The machine's ID or, if it has none, the name of its first actor. */
+  readonly name: string
+  /** XState's definitions of the transitions. */
+  readonly transitions: ReadonlySet<object>
 }
 
 export interface HostState {
@@ -325,6 +348,7 @@ export const createSystemState = (
   finalSnapshots: new Map(),
   watchedActors: undefined,
   entryCounts: undefined,
+  takenTransitions: undefined,
   hosts: new Map(),
   streams: new Map(),
   inbound: new Map(),

@@ -30,6 +30,7 @@ import type { DeliverableActorEvent } from '../messaging/resolved-delivery.ts'
 import { redeliverRetainedMessages } from '../messaging/retained-messages.ts'
 import { countEntries } from '../observation/entry-counts.ts'
 import type { Observers } from '../observation/observers.ts'
+import { recordTakenTransitions } from '../observation/taken-transitions.ts'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '../observation/trace.ts'
 import {
   createActorIncarnation,
@@ -115,7 +116,7 @@ export class ActorStepper {
     const { environment } = state.options
     const metadata = { self: item.to, at, skewMs, from: item.from, seed, call, channel, disk: undefined, environment }
     const delivery = withDiskState(state, incarnation.host, metadata)
-    const transitions = this.observers.trace.isObserved ? [] : undefined
+    const transitions = this.createTransitionList(incarnation)
     const microsteps = this.createMicrostepList(incarnation)
     let result: MachineStepResult
     try {
@@ -131,7 +132,10 @@ export class ActorStepper {
     if (this.observers.trace.isObserved)
       this.emitTrace(item, actor, snapshot, effects, { call, channel, transitions, microsteps, metadata: delivery })
     const writableActor = getWritableActor(state, item.to, actor)
-    if (isXStateSnapshot(snapshot)) recordSupervisedStep(state, item.from, actor.snapshot, snapshot)
+    if (isXStateSnapshot(snapshot)) {
+      recordSupervisedStep(state, item.from, actor.snapshot, snapshot)
+      recordTakenTransitions(state, incarnation.logic, snapshot, transitions)
+    }
     writableActor.snapshot = snapshot
     if (!isXStateSnapshot(snapshot)) this.applyEffects(item.to, writableActor, effects)
     else if (event.type === DELAYED_SEND) this.treeEffects.sendDelayed(snapshot.identity, effects)
@@ -145,7 +149,7 @@ export class ActorStepper {
     const { cause } = state
     state.started++
     state.cause = ++state.count
-    const transitions = this.observers.trace.isObserved ? [] : undefined
+    const transitions = this.createTransitionList(incarnation)
     const microsteps = this.createMicrostepList(incarnation)
     const input = createInitialStepInput(state, incarnation, request)
     let result: MachineStepResult
@@ -168,12 +172,20 @@ export class ActorStepper {
       })
     const actor = createActorRecord(state, incarnation, snapshot)
     state.actors.set(request.address, actor)
-    if (isXStateSnapshot(snapshot)) recordSupervisedStep(state, undefined, undefined, snapshot)
+    if (isXStateSnapshot(snapshot)) {
+      recordSupervisedStep(state, undefined, undefined, snapshot)
+      recordTakenTransitions(state, incarnation.logic, snapshot, transitions)
+    }
     redeliverRetainedMessages(state, request.address)
     if (!isXStateSnapshot(snapshot)) this.applyEffects(request.address, actor, effects)
     else if (snapshot.identity.parent === undefined) this.treeEffects.apply(snapshot.identity, effects)
     else this.treeEffects.hold(snapshot.identity, effects)
     state.cause = cause
+  }
+
+  /** Returns undefined unless something reads the transitions of this actor. Those of a user's machine are always kept. */
+  private createTransitionList({ logic }: ActorIncarnation): object[] | undefined {
+    return this.observers.trace.isObserved || logic.supportsChildren ? [] : undefined
   }
 
   /** Returns undefined unless something reads the microsteps of this actor. */

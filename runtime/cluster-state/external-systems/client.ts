@@ -1,4 +1,4 @@
-/** The client of an external system that a `reconcile` function receives. */
+/** The client of an external system that `reconcile` and the function of `fromClient` receive. */
 import type { ApiResponse } from '#protocol/api'
 import type { ExternalRequest, ExternalResponse } from '#protocol/external-system'
 import { copyData } from './copy-data.ts'

@@ -19,7 +19,7 @@ const optionsSchema = closedObject({
 
 /**
  * Defines a system outside Kubernetes, such as a cloud API, for the `externalSystems` option of a cluster. A controller
- * calls it through `external` in `reconcile`. See docs/guides/external-systems.md.
+ * calls it through `external` in `reconcile` or `fromClient`. See docs/guides/external-systems.md.
  *
  * @throws {UsageError} When an option is unknown or invalid, or the state is not JSON data.
  * @example

@@ -17,10 +17,17 @@ const findDisk = (system: ActorSystem, name: string) => system.internals.disks.g
  * @throws {UsageError} When the cluster does not have the system.
  */
 export function requireExternalSystem(names: readonly string[], external: ExternalSystem<unknown, unknown>): void {
-  if (typeof external?.calls !== 'object') throw new UsageError('external takes the result of defineExternalSystem')
-  if (!names.includes(external.name))
-    throw new UsageError(`the cluster has no external system "${external.name}"; add it to the externalSystems option`)
+  assertExternalSystem(external)
+  if (!names.includes(external.name)) throw new UsageError(describeMissingSystem(external.name))
 }
+
+/** @throws {UsageError} When the argument of `external` is no external system. */
+export function assertExternalSystem(external: ExternalSystem<unknown, unknown>): void {
+  if (typeof external?.calls !== 'object') throw new UsageError('external takes the result of defineExternalSystem')
+}
+
+export const describeMissingSystem = (name: string): string =>
+  `the cluster has no external system "${name}"; add it to the externalSystems option`
 
 /** Returns a copy of the present state. */
 export function readExternalState(

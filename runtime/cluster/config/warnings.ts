@@ -268,14 +268,14 @@ export const WARNINGS = {
   'timer-order': {
     group: 'Models',
     meaning:
-      'The path generator could not keep track of when each `after` timer of your model is due. A path may therefore fire the timers in an order that their delays make impossible, and fail although your system is correct.',
+      'The path generator could not keep track of when each `after` timer of your model is due. A path may therefore fire the timers in an order that their delays make impossible, and fail although your system is correct. With the option `advance`, such a path ends early instead, and its remaining steps are not tested.',
     cure: 'Leave a short, repeating timer out of the model, or exclude the impossible orders with `traversal.filterEvents`.',
   },
   'refused-events': {
     group: 'Models',
     meaning:
       'A guard of your model refuses an event in some state, and no path sends the event there. The test would pass even if your system wrongly accepted the event.',
-    cure: 'Set `sendIgnoredEvents: true` to send such events too. If the guards only keep the model small, turn the warning off.',
+    cure: 'Set `sendIgnoredEvents: true` to send such events too. If the guards only keep the model small, set `sendIgnoredEvents: false`.',
   },
   'untaken-transitions': {
     group: 'Models',
@@ -286,8 +286,8 @@ export const WARNINGS = {
   'missed-state': {
     group: 'Models',
     meaning:
-      'In a run with injected faults, an `after` timer ended a state of your model while the run was waiting for a fault to end. The conditions and assertions of that state were skipped in that run.',
-    cure: 'Use shorter faults, or give the state a longer `after` delay.',
+      'In a run with injected faults, an `after` timer ended a state of your model while the run was waiting for a fault to end. The conditions and assertions of that state were skipped in that run. With the option `overlap`, this warning also names a path whose last command the cluster refused in every run with faults.',
+    cure: 'Use shorter faults, or give the state a longer `after` delay. For a refused command, let the action cope with unfinished work, as `kubectl delete --ignore-not-found` does.',
   },
   'ignored-cluster': {
     group: 'Models',
@@ -311,7 +311,13 @@ export const WARNINGS = {
   'no-fault-tested': {
     group: 'Fault searches',
     meaning:
-      'The test was meant to run under random faults, but none fired at a time when a condition could notice it. Random faults start only while your test function lets time pass, and not while `eventually` waits. Faults at the calls and timers of your own code may still have been tested.',
+      'The test was meant to run under random faults, but none fired at a time when a condition could notice it. Random faults start only while your test function lets time pass, and not while `eventually` waits.',
+    cure: "Let time pass in the test function, for example with `run('2m')`, or make faults more frequent with `every` (`--every`).",
+  },
+  'no-random-fault': {
+    group: 'Fault searches',
+    meaning:
+      'The faults at the calls and timers of your own code were tested. The test has also asked for random faults, which strike at other moments and elsewhere in the cluster, but none of those fired. Random faults start only while your test function lets time pass, and not while `eventually` waits.',
     cure: "Let time pass in the test function, for example with `run('2m')`, or make faults more frequent with `every` (`--every`).",
   },
   'spared-code': {

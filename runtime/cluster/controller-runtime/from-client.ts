@@ -14,6 +14,7 @@ import {
   setTimer,
 } from '#actor-model/contract'
 import { rejectExtraArguments } from '#actor-model/options/arguments'
+import { refuseUnknownMembers } from '#actor-model/options/members'
 import { ActorUsageError, UsageError } from '#actor-model/options/usage-error'
 import { type CustomResourceOptions, withCustomResources } from '#api/schema/custom-resource'
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
@@ -23,6 +24,7 @@ import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isRecord } from '#base/collections/records'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiDiscoverResponse, ApiRequest, ApiResponse } from '#protocol/api'
+import { EXTERNAL_RESPONSE_TYPES, toExternalSystemAddress, toExternalSystemId } from '#protocol/external-system'
 import { objectKey } from '#protocol/objects'
 import { withLogicKind } from '#runtime/actor-system/engines/xstate/actor-kind'
 import {
@@ -33,22 +35,30 @@ import {
 import { throwFatalError } from '#runtime/actor-system/engines/xstate/step'
 import { getRootAddress } from '#runtime/actor-system/handles/spawned'
 import { assertSynchronousResult, isProgrammingError } from '#runtime/cluster-state/condition'
+import { createExternalClient } from '#runtime/cluster-state/external-systems/client'
+import { assertExternalSystem, describeMissingSystem } from '#runtime/cluster-state/external-systems/state'
 import { getRole } from '#runtime/cluster-state/names/component-name'
 import { listRequestSecrets } from '#runtime/inspection/redaction/cluster-redactor'
 import { noteIgnoredStatus, noteWrite } from '#runtime/inspection/summaries/spawned-actors'
 import { type ClientLogic, createRefusal, getConnection, hideSecrets } from '../commands/actor-connection.ts'
 import { type ClientRequest, copyJson, createControllerClient } from './client.ts'
 import { toTransportError } from './machine.ts'
-import { SUSPENDED } from './run-reconcile.ts'
-import type { ControllerClient } from './types.ts'
+import { describeRequest, type ReconcileRequest, type ReconcileResponse, SUSPENDED } from './run-reconcile.ts'
+import type { ControllerClient, ReconcileContext } from './types.ts'
+
+type ClientFunction<Output, Input> = (
+  client: ControllerClient,
+  input: Input,
+  context: Pick<ReconcileContext, 'external'>,
+) => Output
 
 /** Everything that the function has observed. While it waits, there is one more request than there are responses. */
 interface History<Input> {
   readonly input: Input
   /** Each execution sees the same time and the same random numbers. */
   readonly globals: Pick<SimulatedGlobals, 'clockMs' | 'elapsedMs' | 'seed'>
-  readonly requests: readonly ClientRequest[]
-  readonly responses: readonly ApiResponse[]
+  readonly requests: readonly ReconcileRequest[]
+  readonly responses: readonly ReconcileResponse[]
   /** Undefined until a request for a custom resource has led to discovery, which gives its scope and its plural. */
   readonly customResources?: readonly CustomResourceOptions[]
 }
@@ -72,13 +82,17 @@ const extendProfile = memoizeByIdentity((resources: readonly CustomResourceOptio
  * Reads go to the API server, and there is no default namespace. A `TypeError`, `ReferenceError` or `RangeError`
  * crashes the actor, and does not reach `onError`.
  *
+ * The function's third argument has `external`, which returns a client for a system from `defineExternalSystem`, as in
+ * a controller's `reconcile`. `onError` gets whatever such a call throws.
+ *
  * @throws {UsageError} When the function is async. A call such as `cluster.run` also throws a `UsageError` if the
  *   function misuses the client, makes different requests when it is run again, or makes more than 1,000 requests.
  * @example
  * const bind = fromClient((client, { pod, node }: { pod: Pod; node: string }) => client.bind(pod, node))
+ * const createBucket = fromClient((_client, name: string, { external }) => external(storage).create(name))
  */
 export function fromClient<Output, Input = undefined>(
-  run: (client: ControllerClient, input: Input) => Output,
+  run: (client: ControllerClient, input: Input, context: Pick<ReconcileContext, 'external'>) => Output,
 ): ClientLogic<Output, Input> {
   rejectExtraArguments('fromClient(run)', arguments)
   if (Object.prototype.toString.call(run) !== '[object Function]')
@@ -115,12 +129,13 @@ function recordEvent<Input>(
   }
   const response = toResponse(event)
   if (response === undefined) return undefined
+  const request = history.requests.at(-1) as ReconcileRequest
+  const answered = { ...history, responses: [...history.responses, response] }
+  if ('system' in request || response.type !== 'api.response') return answered
   hideSecrets(scope, response.list?.objects.values() ?? [response.object])
-  const request = history.requests.at(-1) as ClientRequest
   if (isStatusIgnored(getProfile(history), request, response))
     scope.emit({ type: 'effects', effects: [noteIgnoredStatus(getRootAddress(scope.sessionId), request.resource)] })
   recordWrite(request, response, scope)
-  const answered = { ...history, responses: [...history.responses, response] }
   // A failed discovery fails its request. A second attempt could change that request, which the function must repeat.
   return needsDiscovery(history) ? { ...answered, customResources: [] } : answered
 }
@@ -148,36 +163,45 @@ function isStatusIgnored(profile: ApiProfile, request: ClientRequest, { object }
 }
 
 function needsDiscovery({ requests, customResources }: History<unknown>): boolean {
-  const { resource } = requests.at(-1) as ClientRequest
-  return customResources === undefined && findResourceByName(getNewestApiProfile(), resource) === undefined
+  const request = requests.at(-1) as ReconcileRequest
+  if ('system' in request || customResources !== undefined) return false
+  return findResourceByName(getNewestApiProfile(), request.resource) === undefined
 }
 
 /** Runs the function against the responses so far, up to its next request or its end. */
 function advance<Output, Input>(
-  run: (client: ControllerClient, input: Input) => Output,
+  run: ClientFunction<Output, Input>,
   history: History<Input>,
   scope: AnyActorScope,
 ): Snapshot<Output> & Partial<History<Input>> {
   const { responses } = history
-  const requests: ClientRequest[] = []
+  const requests: ReconcileRequest[] = []
   const isSuspended = (): boolean => requests.length > responses.length
+  const send = (request: ReconcileRequest): ReconcileResponse => {
+    // A `catch` or `finally` may make further requests after the suspension. A later execution decides on those.
+    if (!isSuspended()) requests.push(request)
+    const response = responses[requests.length - 1]
+    if (response === undefined) throw SUSPENDED
+    return response
+  }
   const client = createControllerClient({
     profile: getProfile(history),
     caches: {},
     fieldManager: getRole(scope.sessionId),
     defaultNamespace: undefined,
-    send(request) {
-      // A `catch` or `finally` may make further requests after the suspension. A later execution decides on those.
-      if (!isSuspended()) requests.push(request)
-      const response = responses[requests.length - 1]
-      if (response === undefined) throw SUSPENDED
-      return response
-    },
+    send: (request) => send(request) as ApiResponse,
   })
+  const external: ReconcileContext['external'] = function (system) {
+    rejectExtraArguments('external(system)', arguments)
+    assertExternalSystem(system)
+    return createExternalClient(system, send)
+  }
+  const context = { external }
+  refuseUnknownMembers(context, 'the third argument of the function')
   let end: Snapshot<Output>
   try {
     const globals = { ...history.globals, owner: scope.sessionId, drawCount: 0, reads: [] }
-    const output = withSimulatedGlobals(globals, () => run(client, copyJson(history.input)))
+    const output = withSimulatedGlobals(globals, () => run(client, copyJson(history.input), context))
     assertSynchronousResult(output, 'the function')
     end = { status: 'done', output, error: undefined }
   } catch (error) {
@@ -186,12 +210,12 @@ function advance<Output, Input>(
   }
   const changed = history.requests.find((request, i) => !semanticEqual(request, requests[i]))
   if (changed !== undefined) {
-    const reason = `the function of fromClient is not deterministic. The simulator runs it again after each response, and this time it did not repeat "${changed.verb} ${changed.resource}". Pass what it needs as input, and change no variable outside it.`
+    const reason = `the function of fromClient is not deterministic. The simulator runs it again after each response, and this time it did not repeat "${describeRequest(changed)}". Pass what it needs as input, and change no variable outside it.`
     throw createRefusal('fromClient', scope, reason)
   }
   const excess = requests[MAX_REQUESTS]
   if (excess !== undefined) {
-    const reason = `the function makes more than ${MAX_REQUESTS} requests, the last being "${excess.verb} ${excess.resource}". Wait with fromWatch instead of polling, and divide long work among several calls.`
+    const reason = `the function makes more than ${MAX_REQUESTS} requests, the last being "${describeRequest(excess)}". Wait with fromWatch instead of polling, and divide long work among several calls.`
     throw createRefusal('fromClient', scope, reason)
   }
   return isSuspended() ? { ...history, requests, status: 'active', output: undefined, error: undefined } : end
@@ -206,15 +230,25 @@ function throwMistake(error: Error, scope: AnyActorScope): never {
 
 function sendLastRequest(history: History<unknown>, scope: AnyActorScope): void {
   const { apiserver, user } = getConnection('fromClient', scope)
-  const request: ApiRequest = { type: 'api.request', user, ...(history.requests.at(-1) as ClientRequest) }
-  hideSecrets(scope, listRequestSecrets(request))
+  const last = history.requests.at(-1) as ReconcileRequest
   const timeout = setTimer(TIMEOUT, REQUEST_TIMEOUT_MS, { type: TIMEOUT })
+  if ('system' in last) {
+    // This is not checked in `external`, because the function also starts without a cluster, while paths are generated.
+    if (scope.system.get(toExternalSystemId(last.system)) === undefined)
+      throw createRefusal('fromClient', scope, describeMissingSystem(last.system))
+    const send = call(toExternalSystemAddress(last.system), { type: 'external.request', user, ...last })
+    scope.emit({ type: 'effects', effects: [send, timeout] })
+    return
+  }
+  const request: ApiRequest = { type: 'api.request', user, ...last }
+  hideSecrets(scope, listRequestSecrets(request))
   const send = needsDiscovery(history) ? call(apiserver, { type: 'api.discover' }) : call(apiserver, request)
   scope.emit({ type: 'effects', effects: [send, timeout] })
 }
 
-function toResponse(event: EventObject): ApiResponse | undefined {
+function toResponse(event: EventObject): ReconcileResponse | undefined {
   if (event.type === 'call.lost') return toTransportError((event as CallLostEvent).reason)
   if (event.type === TIMEOUT) return toTransportError('late')
-  return event.type === 'api.response' ? (event as ApiResponse) : undefined
+  const isResponse = event.type === 'api.response' || EXTERNAL_RESPONSE_TYPES.includes(event.type)
+  return isResponse ? (event as ReconcileResponse) : undefined
 }

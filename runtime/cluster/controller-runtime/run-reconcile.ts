@@ -38,7 +38,7 @@ export interface Reconciler extends Pick<ControllerOptions<ApiObject>, 'reconcil
   /** The names of the cluster's external systems. */
   readonly externalSystems: readonly string[]
 }
-type ReconcileRequest = ClientRequest | ExternalClientRequest
+export type ReconcileRequest = ClientRequest | ExternalClientRequest
 export type ReconcileResponse = ApiResponse | ExternalResponse
 /** Everything that one reconcile has observed. */
 export interface ReconcileHistory {
@@ -136,7 +136,7 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
   return request === undefined ? { ...end, events, accessLog } : { outcome: 'waiting', request, events }
 }
 
-const describeRequest = (request: ReconcileRequest): string =>
+export const describeRequest = (request: ReconcileRequest): string =>
   'system' in request ? `${request.system}.${request.call}` : `${request.verb} ${request.resource}`
 
 /** `controllerutil.validateOwner`. The garbage collector cannot resolve an owner in another namespace. */

@@ -18,7 +18,9 @@ import { isXStateSnapshot } from '#runtime/actor-system/engines/xstate/snapshot'
 import { isStandInActor, listSpawnedActors } from '#runtime/actor-system/handles/spawned'
 import { listActorSubtree } from '#runtime/actor-system/processes/lifecycle'
 import { countRestarts, findSupervision, isSupervised } from '#runtime/actor-system/processes/supervision'
+import type { EnteredState, StatesAtFault } from '#runtime/actor-system/state/state'
 import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
+import { listScheduledFaults } from '#runtime/faults/schedule'
 import { abbreviateValue } from '../recording/abbreviate.ts'
 
 /** The limit applies to each sort of fact, so that many children with one error do not hide a restart. */
@@ -93,7 +95,10 @@ function describeRepeatedWrites({ notes }: ActorSystem): string[] {
     )
 }
 
-/** Describes the empty watches, ineffective writes, last errors of children, restarts, actors that no longer run, and last states. */
+/**
+ * Describes the empty watches, ineffective writes, last errors of children, restarts, actors that no longer run, the
+ * states in which faults struck, and the last states.
+ */
 export function describeSpawnedActors(system: ActorSystem): string[] {
   const roots = listSpawnedActors(system)
   const sorts = [
@@ -109,6 +114,7 @@ export function describeSpawnedActors(system: ActorSystem): string[] {
     ),
     roots.flatMap((root) => describeFinalState(system, root)),
     roots.flatMap((root) => describeEmptyWatches(system, root)),
+    describeStatesAtFaults(system, roots),
     roots.flatMap((root) => describeRecentStates(system, root)),
   ]
   const allRoots = [...roots, ...listSpawnedActors(system, 'stopped')]
@@ -129,12 +135,42 @@ const omitDefaultHost = (line: string, roots: readonly Address[]): string =>
 function describeRecentStates(system: ActorSystem, root: Address): string[] {
   const { recentStates = [], isStandIn } = findSupervision(system.internals, root) ?? {}
   if (recentStates.length === 0 || isStandIn) return []
-  const entries = recentStates.map(({ value, atMs, childId, isRestart }) => {
-    const state = childId === undefined ? formatStateValue(value) : `${formatStateValue(value)} in its child ${childId}`
-    return `${state} (${isRestart ? 'restarted at ' : ''}${formatSimulatedTime(atMs)})`
-  })
-  return [`the last states of ${root}: ${entries.join(' → ')}`]
+  return [`the last states of ${root}: ${formatEnteredStates(recentStates)}`]
 }
+
+/** A fault that is known to have hit some of the actors is left out for the others. */
+function describeStatesAtFaults(system: ActorSystem, roots: readonly Address[]): string[] {
+  return listScheduledFaults(system).flatMap(({ id, fault, injected, hits = [] }) => {
+    if (injected === 0) return []
+    const hit = roots.filter((root) => hits.some(({ name }) => name === root) || Object.values(fault).includes(root))
+    return (hit.length > 0 ? hit : roots).flatMap((root) => {
+      const { statesAtFaults, isStandIn } = findSupervision(system.internals, root) ?? {}
+      const states = statesAtFaults?.find(({ faultId }) => faultId === id)
+      return states === undefined || isStandIn ? [] : formatStatesAtFault(root, fault.kind, states)
+    })
+  })
+}
+
+function formatStatesAtFault(root: Address, kind: string, { atMs, active, following }: StatesAtFault): string[] {
+  const states = active.filter(({ value }) => formatStateValue(value) !== '').map(formatActorState)
+  // A machine that has only a context has no state to name.
+  if (states.length + following.length === 0) return []
+  const more = states.length > MAX_LISTED ? ` and ${states.length - MAX_LISTED} more` : ''
+  const withoutState = active.length === 0 ? 'down' : 'running'
+  const place = states.length === 0 ? withoutState : `in ${states.slice(0, MAX_LISTED).join(' and ')}${more}`
+  const sequel = following.length === 0 ? 'no other state followed' : `then ${formatEnteredStates(following)}`
+  return [`${root} was ${place} when the ${kind} fault struck at ${formatSimulatedTime(atMs)}; ${sequel}`]
+}
+
+const formatActorState = ({ value, childId }: Pick<EnteredState, 'value' | 'childId'>): string =>
+  childId === undefined ? formatStateValue(value) : `${formatStateValue(value)} in its child ${childId}`
+
+const formatEnteredStates = (states: readonly EnteredState[]): string =>
+  states
+    .map(
+      (each) => `${formatActorState(each)} (${each.isRestart ? 'restarted at ' : ''}${formatSimulatedTime(each.atMs)})`,
+    )
+    .join(' → ')
 
 function describeFinalState(system: ActorSystem, root: Address): string[] {
   const snapshot = system.peek(root) ?? system.peekFinal(root)

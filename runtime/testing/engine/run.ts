@@ -22,6 +22,7 @@ import { mergeSimulatorAssumptions } from '#runtime/cluster-state/queries/assump
 import { describeNeverMet } from '#runtime/cluster-state/references/objects'
 import { learnCluster } from '#runtime/inspection/redaction/cluster-redactor'
 import { findTestRedactor } from '#runtime/inspection/redaction/redact'
+import { listMachineRuns } from './coverage/machines.ts'
 import { NameTracker } from './coverage/names.ts'
 import { Diagnostics } from './diagnostics/diagnostics.ts'
 import { countFaultsOnUserCode } from './diagnostics/fault-targets.ts'
@@ -294,6 +295,7 @@ export class TestRun {
   private collectResult(): RunResult {
     const { cluster, options, conditions, diagnostics, names, generatedFaults } = this
     const hits = countFaultsOnUserCode(cluster)
+    const machines = listMachineRuns(names.clusters)
     const result = createRunResult({
       ...diagnostics.toResult(),
       seed: cluster.system.seed,
@@ -301,6 +303,7 @@ export class TestRun {
       conditions: conditions.count,
       faults: generatedFaults.listFaultsForReplay(),
       ...(hits !== undefined && { hits }),
+      ...(machines.length > 0 && { machines }),
       hasTestedFault: generatedFaults.hasTestedCondition,
       assumptions: mergeSimulatorAssumptions(
         ...names.clusters.map(({ system, assumptions }) => markAwaitedAddresses(system, assumptions)),

@@ -48,11 +48,44 @@ export interface UnreachedTimer {
 
 /** How many fault points a search has tried. A point is one fault at one site of the user's code. */
 export interface PointCoverage {
-  /** The points whose fault fired. */
+  /** The points whose fault fired, in a run that was not skipped. */
   readonly tried: number
   /** The points that had a run in which their fault did not fire, such as a reset without an open connection. */
   readonly unfired: number
+  /** The points whose run was skipped, because a model's overlapping command was refused. Absent if there are none. */
+  readonly skipped?: number
   readonly total: number
+}
+
+/** The random faults that have fired in all runs of a test. They come one at a time. */
+export interface RandomFaultCoverage {
+  readonly count: number
+  /** The sum of their durations, in simulated milliseconds. An instant fault, such as a crash, has none. */
+  readonly totalMs: number
+  /** The option `every`, in simulated milliseconds. */
+  readonly everyMs: number
+}
+
+/** Which transitions of one of your spawned machines the runs of a fault search have taken. */
+export interface MachineCoverage {
+  /** The machine's `id`. A machine without one has the name of its actor. */
+  readonly name: string
+  /**
+   * How many transitions some run has taken, and the others, such as `evicting: after 5 min → idle`. The `onDone` and
+   * `onError` of a `fromWatch` actor are not counted, because a watch never ends.
+   */
+  readonly transitions: { readonly reached: number; readonly total: number; readonly unreached: readonly string[] }
+  /** The option of `drawStatechart` that tells the taken transitions from the others. */
+  readonly overlay: { readonly coveredTransitions: readonly number[] }
+  /** A hash of the machine's transitions, by which the inspector recognizes its chart. */
+  readonly chartHash: number
+}
+
+/** The transitions that the actors of one spawned machine have and have not taken in a run, by their IDs in its chart. */
+export interface MachineRun extends Pick<MachineCoverage, 'name' | 'chartHash'> {
+  readonly machineId: string
+  readonly taken: readonly number[]
+  readonly untaken: readonly { readonly id: number; readonly text: string }[]
 }
 
 /** What a test has and has not checked. Each kind of test adds its own fields. */
@@ -62,11 +95,24 @@ export interface Coverage extends BaseCoverage {
    * faults, and in a systematic search.
    */
   readonly points?: PointCoverage
+  /** The random ones among the `faults`. It is absent if none has fired. */
+  readonly randomFaults?: RandomFaultCoverage
   /**
    * How many of the `faults` hit your Node.js programs, controllers or spawned machines. It is absent if the test has
    * no such code.
    */
   readonly hits?: number
+  /**
+   * For each machine that the test has spawned, and each child machine that has run, the transitions that no run of a
+   * fault search has taken. They do not affect the verdict. It is absent if the test has no such machine, or no search
+   * has injected a fault. A machine with `standIn: true` is left out.
+   */
+  readonly machines?: readonly MachineCoverage[]
+  /**
+   * Set for a model if some transitions of `machines` are untaken, and the option `overlap` would add paths, in which
+   * one event interrupts another.
+   */
+  readonly suggestsOverlap?: true
   /**
    * Until when the simulator kept checking after the test function had returned, in simulated milliseconds since
    * power-on. With several runs, it is the earliest such time, and runs in which nothing more was scheduled are ignored
@@ -196,8 +242,15 @@ export interface RunResult {
   readonly faults: readonly Fault[]
   /** How many of the `faults` hit the user's code. Absent if there is no such code. */
   readonly hits?: number
+  /** Absent if the run has spawned no machine. @internal */
+  readonly machines?: readonly MachineRun[]
   /** Whether a generated fault fired during an `always`, or between the first command and an `eventually`. */
   readonly hasTestedFault: boolean
+  /**
+   * Set if the run has not got to what it was meant to check, so that its faults count as untested. It completes the
+   * phrase "a run in which".
+   */
+  readonly skipReason?: string
   /** Absent if the run has not looked ahead, or has failed meanwhile. */
   readonly lookAhead?: LookAheadResult | undefined
   readonly assumptions: readonly SimulatorAssumption[]
@@ -584,6 +637,13 @@ export function makeInconclusive(result: RunResult, reasons: readonly Diagnostic
   return { ...result, failures, inconclusive }
 }
 
+/** Marks a run that has not got to what it was meant to check. See `RunResult.skipReason`. */
+export const skipRun = (result: RunResult, skipReason: string): RunResult => ({
+  ...result,
+  skipReason,
+  hasTestedFault: false,
+})
+
 /**
  * Records whether one run has met a requirement, such as "the Deployment `web` has existed".
  *
@@ -674,5 +734,17 @@ function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly fau
     ...addLabel('Earlier', diagnostic.earlierOutages ?? []),
     ...formatFaults(recentFaults, faults.map(describeFault)),
     ...programActivity,
+    ...adviseOnDifferences(diagnostic),
   ].join('\n  ')
+}
+
+/** Names the options of a systematic search that allow a harmless difference from the run without faults. */
+export function adviseOnDifferences({ harms = [] }: Pick<Diagnostic, 'harms'>): string[] {
+  const differences = harms.flatMap(({ difference }) => difference ?? [])
+  if (differences.length === 0) return []
+  const concernsOnlyFields = differences.every((each) => each !== 'missing' && each !== 'unexpected')
+  const ignoring = concernsOnlyFields ? "add the field's name to the option `ignoredFields`, or " : ''
+  return [
+    `If the difference is harmless, ${ignoring}set compareFinalState: false and check what matters with conditions.`,
+  ]
 }

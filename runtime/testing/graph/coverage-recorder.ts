@@ -9,6 +9,7 @@ import type { Simulation } from '#runtime/actor-system/simulation/simulation'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/actor-system/statechart/coverage'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
+import { measureTransitions } from '../engine/coverage/machines.ts'
 import { type ModelCoverage, measureCoverage, toCoverageOverlay } from './coverage.ts'
 
 /** Adds up the states and transitions that all actors of one machine reach, in any number of clusters. */
@@ -20,7 +21,8 @@ export interface CoverageRecorder {
    */
   observe<Source extends Cluster | Simulation>(source: Source): Source
   /**
-   * What has been reached so far. `overlay` is the option of `drawStatechart` that highlights it.
+   * What has been reached so far. `overlay` is the option of `drawStatechart` that highlights it. Transitions are
+   * counted and named as in `verdict.coverage.machines`.
    *
    * @throws {UsageError} When nothing has been observed that can run the machine.
    */
@@ -85,8 +87,7 @@ export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecord
         throw new UsageError(
           `the coverage of ${machine.id} is unknown, because no simulated cluster that you passed to observe() has run that state machine. Pass the cluster in which you spawn the machine. If the machine only describes the states of a Kubernetes object, use observeLifecycle to see which states were reached. If it is the machine of a model-based test, read the coverage in the result of runModel.`,
         )
-      const coverage = measureVariants(machine, [...variants], reached)
-      return { ...coverage, overlay: toCoverageOverlay(machine, coverage) }
+      return measureVariants(machine, [...variants], reached)
     },
   }
 }
@@ -96,7 +97,7 @@ function measureVariants(
   machine: AnyStateMachine,
   variants: readonly AnyStateMachine[],
   reached: ReadonlySet<object>,
-): ModelCoverage {
+): CoverageRecorder['coverage'] {
   const variantStates = variants.flatMap(listStateNodes)
   const reachedStates = variantStates.filter((state) => state.parent !== undefined && reached.has(state))
   const stateNames = new Set(reachedStates.map(formatStatePath))
@@ -105,6 +106,12 @@ function measureVariants(
 
   const allStates = listStateNodes(machine)
   const states = new Set(allStates.filter((state) => stateNames.has(formatStatePath(state))))
-  const transitions = allStates.flatMap(listTransitions).filter(({ text }) => transitionNames.has(text))
-  return measureCoverage(machine, [{ states, transitions: transitions.map(({ definition }) => definition) }])
+  const definitions = allStates
+    .flatMap(listTransitions)
+    .filter(({ text }) => transitionNames.has(text))
+    .map(({ definition }) => definition)
+  const coverage = measureCoverage(machine, [{ states, transitions: definitions }])
+  // A fault search reports the same counts and names for a spawned machine.
+  const { transitions, overlay } = measureTransitions(machine, new Set(definitions))
+  return { states: coverage.states, transitions, overlay: { ...toCoverageOverlay(machine, coverage), ...overlay } }
 }

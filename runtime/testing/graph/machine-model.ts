@@ -166,7 +166,15 @@ export function createMachineModel<M extends AnyStateMachine>(
   options: MachineModelOptions<M> = {},
 ): MachineModel<M> {
   checkArguments('createMachineModel(machine, options)', arguments, [v.unknown(), optionsObjectSchema])
-  const settings = resolveSettings(machine, options)
+  return buildMachineModel(machine, options, resolveSettings(machine, options))
+}
+
+/** Like `createMachineModel`, with settings that its options cannot express. */
+export function buildMachineModel<M extends AnyStateMachine>(
+  machine: M,
+  options: MachineModelOptions<M>,
+  settings: SearchSettings,
+): MachineModel<M> {
   assertKnownImplementations(machine)
   const search = buildModelGraph(settings, options)
   const { graph, complete, assumptions = [] } = search

@@ -35,6 +35,8 @@ export interface SearchSettings extends GraphOptions {
   readonly maxStates: number
   /** Whether timers and events come only in the orders that the delays allow. Default false. */
   readonly tracksDeadlines?: boolean
+  /** Whether the paths will run with exact times, so that each whole path must be possible, and not only each step. */
+  readonly hasExactTimes?: boolean
   /** Collects the first exception for each event type, and the node that received the event. */
   readonly errors: Map<string, { readonly message: string; readonly node: ModelNode }>
   readonly log: SearchLog

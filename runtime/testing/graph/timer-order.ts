@@ -41,10 +41,12 @@ export function chooseTimerOrder(settings: SearchSettings, root: ModelNode): Tim
   const assumptions = hasUntracked ? [UNTRACKED_TIMERS] : []
   const maxStates = Math.min(settings.maxStates, untimed.nodes.length * MAX_GROWTH)
   const timed = runTrial({ ...settings, maxStates, tracksDeadlines: true }, root)
-  if ([...untimed.steps].every((step) => timed.steps.has(step))) return { ...untracked, assumptions }
+  const isEveryStepPossible = [...untimed.steps].every((step) => timed.steps.has(step))
+  if (isEveryStepPossible && !settings.hasExactTimes) return { ...untracked, assumptions }
   // Deadlines must not make a complete model incomplete. One that `maxDepth` bounds anyway only needs room for them.
   const isAffordable = untimed.complete ? timed.complete : !timed.limits.has('maxStates')
   if (isAffordable) return { tracksDeadlines: true, assumptions }
+  if (isEveryStepPossible) return { ...untracked, assumptions }
   return { ...untracked, assumptions: [DEADLINES_ABANDONED], hasGivenUpFiniteModel: untimed.complete }
 }
 

@@ -94,6 +94,7 @@ export function scenario(
 ): Scenario {
   if (typeof options === 'function' || typeof body !== 'function')
     throw new UsageError("scenario takes a name, cluster options and a function: scenario('…', {}, ({ run }) => …)")
+  rejectClusterAsOptions('scenario', options)
   checkArguments('scenario(name, options, body, defaults)', arguments, [
     stringSchema,
     openObject(),
@@ -101,6 +102,18 @@ export function scenario(
     defaultsSchema,
   ])
   return withConfiguredWarnings({ ...defaults, name, options, body }, options)
+}
+
+/**
+ * A cluster is recognized by a method, because a test file may have loaded another copy of the class.
+ *
+ * @throws {UsageError} When a cluster stands where options belong.
+ */
+export function rejectClusterAsOptions(call: 'scenario' | 'scenarioTest', options: unknown): void {
+  if (typeof Object(options).fork !== 'function') return
+  throw new UsageError(
+    `${call} got a cluster in place of options. Each run creates its own cluster, so write ${call}('…', { nodes: 3, manifests: 'k8s/' }, body), and do any further setup at the start of body. To test a cluster that you have created, call its methods in an ordinary test.`,
+  )
 }
 
 /** The values are checked when the scenario runs. */

@@ -59,7 +59,8 @@ function isSelected(fault: Fault, kinds: readonly string[]): boolean {
 /**
  * Lists the points in the order in which they are tried. The sites take turns, writes first, and handshakes wait until
  * the others have finished. Of several sites with one key, only the first counts. The faults of a spawned actor have their
- * own ranks, but the first of each kind comes at once, so that no number of sites keeps a kind out of the budget.
+ * own ranks, but the first of each kind comes at once, so that no number of sites keeps a kind out of the budget. The
+ * sites of overlapping events come last, so that the option `overlap` takes no run away from the other paths.
  *
  * @param selection The option `faults`.
  */
@@ -83,16 +84,20 @@ export function orderPoints(sites: readonly FaultSite[], selection: string | rea
     const others = [...rotated, ...ranked.filter((point) => !leading.includes(point))].sort((a, b) => a.turn - b.turn)
     return [...leading, ...others].map(({ fault }) => fault)
   }
+  const ordinary = distinct.filter(({ isOfOverlap }) => !isOfOverlap)
   return [
-    ...takeTurns(distinct.filter(({ isAuxiliary }) => !isAuxiliary)),
-    ...takeTurns(distinct.filter(({ isAuxiliary }) => isAuxiliary)),
+    ...takeTurns(ordinary.filter(({ isAuxiliary }) => !isAuxiliary)),
+    ...takeTurns(ordinary.filter(({ isAuxiliary }) => isAuxiliary)),
+    ...takeTurns(distinct.filter(({ isOfOverlap }) => isOfOverlap)),
   ]
 }
 
 /** @param results The runs of the points. */
 export function countPoints(results: readonly RunResult[], total: number): PointCoverage {
-  const tried = results.filter(({ faults }) => faults.length > 0).length
-  return { tried, unfired: results.length - tried, total }
+  const judged = results.filter(({ skipReason }) => skipReason === undefined)
+  const tried = judged.filter(({ faults }) => faults.length > 0).length
+  const skipped = results.length - judged.length
+  return { tried, unfired: judged.length - tried, ...(skipped > 0 && { skipped }), total }
 }
 
 export const formatPointCoverage = ({ tried, total }: PointCoverage): string =>
@@ -100,14 +105,15 @@ export const formatPointCoverage = ({ tried, total }: PointCoverage): string =>
 
 /** Says how to try the points for which the budget did not suffice, if there are any. */
 export function warnOfUntriedPoints(points: PointCoverage): Warning[] {
-  const { tried, unfired, total } = points
-  if (tried + unfired >= total) return []
+  const { tried, unfired, skipped = 0, total } = points
+  const withoutRun = total - tried - unfired - skipped
+  if (withoutRun <= 0) return []
   return [
     createWarning({
       id: 'untried-faults',
       property: 'fault points',
       message: `Only ${tried} of ${total} possible faults at the calls and timers of your code were tested.`,
-      why: `Each fault needs a run of its own, and the \`budget\` option ended the test before the other ${total - tried - unfired}.`,
+      why: `Each fault needs a run of its own, and the \`budget\` option ended the test before the other ${withoutRun}.`,
       fix: `to test them all, set budget: ${total} (--budget ${total}).`,
     }),
   ]

@@ -19,6 +19,7 @@ import { groupBy } from '#actor-model/base/collections'
 import type { Recording } from '#runtime/actor-system/replay/record'
 import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
 import { describeFault, type Fault } from '#runtime/faults/kinds'
+import { measureMachines } from '../engine/coverage/machines.ts'
 import { explainFailure, explainVerdict, hasPrograms } from '../engine/diagnostics/explain.ts'
 import { silenceTask } from '../engine/diagnostics/silence.ts'
 import { isSameFailure, shrinkFaults } from '../engine/faults/shrink.ts'
@@ -336,7 +337,11 @@ export function* concludeSearch<C extends Coverage, F, R extends FinishedRun, K>
       failures.push(toCounterexample({ ...failure, seed }, [], run))
     }
   }
-  return { ...verdict, failures, coverage: { ...verdict.coverage, ...coverage } as C }
+  return {
+    ...verdict,
+    failures,
+    coverage: { ...verdict.coverage, ...coverage, ...measureMachines(judgedResults) } as C,
+  }
 }
 
 const toCounterexample = <K>(failure: Diagnostic, faults: readonly Fault[], run: K): KeptCounterexample<K> => ({

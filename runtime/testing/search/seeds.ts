@@ -46,6 +46,7 @@ import {
   type SiteObservation,
   warnOfUntriedPoints,
 } from './point-plan.ts'
+import { measureRandomFaults } from './random-coverage.ts'
 import {
   hasFailed,
   hasPassed,
@@ -80,7 +81,10 @@ export interface CheckScenarioOptions extends CommonRunOptions {
    * names its own kinds.
    */
   readonly faults?: 'all' | 'default' | 'none' | 'pods' | readonly (RandomFaultKind | 'all')[] | undefined
-  /** The mean time between two random faults. Default `'30s'`. */
+  /**
+   * The mean time between two random faults. Default `'30s'`. Random faults come one at a time, and last up to a
+   * minute, so a short interval may give fewer faults than it suggests.
+   */
   readonly every?: Duration | undefined
   /**
    * For how long new random faults start, counted from the test's first command or its first `always` condition,
@@ -204,7 +208,8 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
       const gap = hasFaults ? findCoverageGap(results, [selection].flat()) : undefined
       const pointRuns = selectPart(results, 'points').map(({ result }) => result)
       const points = countPoints(pointRuns, listPoints(results).length)
-      const coverage = points.total > 0 ? { points } : {}
+      const randomRuns = selectPart(results, 'random').map(({ result }) => result)
+      const coverage = { ...(points.total > 0 && { points }), ...measureRandomFaults(randomRuns, everyMs) }
       const warnings = results.some(hasFailed) ? [] : warnOfUntriedPoints(points)
       // A budget in real time can end before the first point, which a count of at least 1 cannot.
       const hasTriedNoPoint = listsSites && pointRuns.length === 0 && warnings.length > 0
@@ -318,8 +323,9 @@ const NO_FAULT_FIRED: WarningInput = {
 
 const ONLY_POINTS_TRIED = createWarning({
   ...NO_FAULT_TESTED,
-  message: 'No random fault fired, so only the faults at the calls and timers of your code were tested.',
-  why: WHEN_FAULTS_START,
+  id: 'no-random-fault',
+  message: 'Faults at the calls and timers of your code were tested, but no random fault fired.',
+  why: `A bug that needs a fault at another moment, or elsewhere in the cluster, would be missed. ${WHEN_FAULTS_START}`,
   fix: "add run('2m') to the test function, or make faults more frequent with `every` (--every).",
 })
 

@@ -44,7 +44,7 @@ test('a controller that reports its work afterwards passes', () => {
 test('a budget limits the points, and the random runs still follow', () => {
   const expected = {
     coverage: { runs: 1 + 1 + 2, points: { tried: 1, total: 2 } },
-    warnings: [{ property: 'fault points' }, { id: 'no-fault-tested' }],
+    warnings: [{ property: 'fault points' }, { id: 'no-random-fault' }],
   }
   const options = { faults: ['crash'], seeds: 2 } as const
   expect(checkScenario(createSiteScenario('record'), { ...options, budget: 1 })).toMatchObject(expected)

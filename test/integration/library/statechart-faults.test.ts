@@ -408,9 +408,9 @@ describe('a search in which only fault points fire', () => {
     })
 
   test.each([
-    ['warns if it has asked for random faults', 0, { faults: ['crash', 'power'] }, ['no-fault-tested']],
+    ['warns if it has asked for random faults', 0, { faults: ['crash', 'power'] }, ['no-random-fault']],
     ['does not warn once one has fired', 5_000, { faults: ['crash'], every: '1s' }, []],
-    ['warns if it has asked for the default faults', 0, { faults: 'default' }, ['untried-faults', 'no-fault-tested']],
+    ['warns if it has asked for the default faults', 0, { faults: 'default' }, ['untried-faults', 'no-random-fault']],
     ['does not warn if it has only set a budget', 0, {}, ['untried-faults']],
   ] as const)('%s', (_, waitMs, options, ids) => {
     const { status, warnings } = checkScenario(createTest(waitMs), { ...brief, ...options, seeds: 1, budget: 1 })
@@ -420,12 +420,12 @@ describe('a search in which only fault points fire', () => {
   test("warns if the scenario's profile has asked for random faults", () => {
     const withProfile = { ...createTest(0), faultProfile: { every: '5s' } } as const
     const { warnings } = checkScenario(withProfile, { ...brief, seeds: 1, budget: 1 })
-    expect(warnings.map(({ id }) => id)).toContain('no-fault-tested')
+    expect(warnings.map(({ id }) => id)).toContain('no-random-fault')
   })
 
   test('a model warns only if no path has met a random fault', () => {
     const results = [createRunResult({ faults: [{ kind: 'crash', process: 'a' }] })]
-    const warnings = [createWarning({ ...ADVICE, id: 'no-fault-tested', property: 'random faults', message: '' })]
+    const warnings = [createWarning({ ...ADVICE, id: 'no-random-fault', property: 'random faults', message: '' })]
     const onlyPoints = { coverage: {}, failed: [], results, warnings }
     const randomFault = { ...onlyPoints, warnings: [] }
     const noFault = { ...randomFault, results: [] }

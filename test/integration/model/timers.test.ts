@@ -162,10 +162,10 @@ test('a named delay of the first state, and the timer of its target, are judged 
   expect((await runChain(170_000)).failures[0]?.message).toContain('"second" after 1m40s ± 10s, but the state ended')
 })
 
-test('without a simulated cluster, a timer needs an action', async () => {
+test('without a simulated cluster, a timer needs advance', async () => {
   const machine = createMachine({ initial: 'a', states: { a: { after: { 5: 'b' } }, b: {} } })
   await expect(runModel({ machine, setup: () => ({}), events: {}, states: { '*': () => true } })).rejects.toThrow(
-    'add an action',
+    'advance: (system, ms)',
   )
 })
 

@@ -222,6 +222,36 @@ describe('the live inspector', () => {
     expect(summary).toMatchObject({ tracedPath: 2, runOfAll: { finishedPaths: 3, status: 'failed' } })
   })
 
+  test('"Run all" shows a failing walk, from whose steps the user can go on', async () => {
+    const { send } = await open(
+      `{ ...door, events: { ...door.events, shut: (d) => { d.state = d.state === 'open' ? 'shut' : 'open' } } }`,
+    )
+    const { trace, runOfAll, failure } = await send({ type: 'run-all' })
+    expect([runOfAll?.status, listSteps(trace)]).toEqual(['failed', ['setup: shut passed', 'shut: shut failed']])
+    expect(failure?.join()).toContain('the condition for "*" is not true')
+    const other = await send({ type: 'go-back', index: 0 }, take('open'))
+    expect(listSteps(other.trace)).toEqual(['setup: shut passed', 'open: open passed'])
+  })
+
+  test('"Run all" shows a failing path that sends an event mid-timer', async () => {
+    const session = (reenter: boolean) => `createMachine({ id: 'm', initial: 'out', states: {
+      out: { on: { login: 'in' } }, in: { after: { 60000: 'out' }, on: { use: { target: 'in', reenter: ${reenter} } } } } })`
+    const { send } = await open(`{ machine: ${session(true)}, stableFor: '2s', within: '20s', lookAhead: 0,
+      setup() { const c = createCluster({ nodes: 0 }); c.spawn(${session(false)}); return c },
+      events: { login: (c, event) => c.actor('m').send(event), use: (c, event) => c.actor('m').send(event) },
+      states: { '*': (c, { value }) => c.actor('m').getSnapshot().matches(value) } }`)
+    const { trace } = await send({ type: 'run-all' })
+    expect(listSteps(trace).slice(2)).toEqual(['use (mid-timer): in passed', 'xstate.after.60000.m.in: out failed'])
+  })
+
+  test('a click on a timer calls advance', async () => {
+    const { send } = await open(`{ setup: () => ({ ms: 0 }), advance: (s, ms) => { s.ms += ms }, events: {},
+      machine: createMachine({ id: 'm', initial: 'a', states: { a: { after: { 30: 'b' } }, b: {} } }),
+      states: { a: (s) => s.ms < 30, b: (s) => s.ms === 30 } }`)
+    const { trace } = await send(take('xstate.after.30.m.a'))
+    expect(listSteps(trace)).toEqual(['setup: a passed', 'xstate.after.30.m.a: b passed'])
+  })
+
   test('shows the cause of a mismatch, and offers no event after it', async () => {
     const { trace, failure, enabledEvents } = await (await open('broken')).send({ type: 'run-path', index: 2 })
     expect(listSteps(trace)).toEqual(['setup: absent passed', 'start: ready failed'])

@@ -9,6 +9,7 @@ import { formatSimulatedTime } from '#actor-model/options/duration'
 import { listFieldChanges } from '#base/collections/field-changes'
 import {
   formatTransitionLabel,
+  hashTransitions,
   isWithinState,
   listFalseGuards,
   type Statechart,
@@ -21,6 +22,7 @@ import { formatStatus, getComponentStatus, hasFinished } from '#runtime/inspecti
 import { findPodContainer } from '#runtime/inspection/summaries/containers'
 import { getActorState } from '#runtime/inspection/trace/actor-state'
 import { findLastAtMost } from '#runtime/inspection/trace/trace'
+import type { MachineCoverage } from '#runtime/testing/engine/verdict'
 import { FieldDiff } from '../field-diff.tsx'
 import { usePaging } from '../paged.tsx'
 import { type PanelProps, showActor } from '../state.ts'
@@ -70,8 +72,27 @@ function ActorHeading({ trace, step, id }: PanelProps & { id: number }) {
   )
 }
 
+/** The ID of a chart in a trace may have a number that its machine lacks, so the transitions identify the chart. */
+function findCoverage(statechart: Statechart, machines: readonly MachineCoverage[] = []): MachineCoverage | undefined {
+  if (machines.length === 0) return undefined
+  const hash = hashTransitions(statechart)
+  const matches = machines.filter(({ chartHash }) => chartHash === hash)
+  return matches.find(({ name }) => name === statechart.id) ?? matches[0]
+}
+
+const SearchCoverage = ({ transitions: { reached, total, unreached } }: MachineCoverage) => (
+  <p class="subject-bar muted" title={unreached.join('\n')}>
+    The fault search took {reached} of {total} transitions.{unreached.length > 0 && ' No run took the dashed ones.'}
+  </p>
+)
+
+interface ActorPanelProps extends ChartPanelProps, Subject {
+  readonly tab: string
+  readonly machineCoverage?: readonly MachineCoverage[] | undefined
+}
+
 /** One actor: its statechart, its context and timers, or its messages. */
-export function ActorPanel({ address, failure, tab, ...props }: ChartPanelProps & Subject & { tab: string }) {
+export function ActorPanel({ address, failure, tab, machineCoverage, ...props }: ActorPanelProps) {
   const { trace, step, selection, select } = props
   const id = trace.findActor(address, step)
   const actor = trace.actors[id]
@@ -112,12 +133,15 @@ export function ActorPanel({ address, failure, tab, ...props }: ChartPanelProps 
     </button>
   )
   const tools = [createStepper('Previous transition', '‹', previous), createStepper('Next transition', '›', next)]
+  const coverage = findCoverage(statechart, machineCoverage)
   if (tab !== 'context' && tab !== 'messages')
     return (
       <StatechartView
         key={statechart.id}
         {...props}
-        {...{ statechart, overlay, heading, tools }}
+        {...{ statechart, heading, tools }}
+        {...(coverage && { opensAs: 'full', status: <SearchCoverage {...coverage} /> })}
+        overlay={{ ...overlay, ...coverage?.overlay }}
         showsExits
         note={
           failure && `This shows the moment at which its sync failed, at ${formatSimulatedTime(trace.getTimeMs(step))}.`

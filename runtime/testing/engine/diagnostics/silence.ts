@@ -36,10 +36,10 @@ function replaceProperty<T, K extends keyof T>(target: T, key: K, value: T[K]): 
  * Discards all output to the console, stdout and stderr until `action` returns. It does not wait for a promise, because
  * other code, such as the reporter of a test runner, may write meanwhile.
  */
-export function withoutConsoleOutput<T>(action: () => T): T {
+export function withoutConsoleOutput<T>(action: () => T, silentConsole = createSilentConsole(host.console)): T {
   const streams = [host.process?.stdout, host.process?.stderr].filter((stream) => stream !== undefined)
   const restorers = [
-    replaceProperty(host, 'console', createSilentConsole(host.console)),
+    replaceProperty(host, 'console', silentConsole),
     ...streams.map((stream) => replaceProperty(stream, 'write', discardWrite)),
   ]
   try {
@@ -50,4 +50,8 @@ export function withoutConsoleOutput<T>(action: () => T): T {
 }
 
 /** Like `withoutConsoleOutput`, for each synchronous part of a task from one `yield` to the next. */
-export const silenceTask = <T>(task: Task<T>): Task<T> => wrapTask(task, withoutConsoleOutput)
+export function silenceTask<T>(task: Task<T>): Task<T> {
+  // A random walk has hundreds of parts, and creating a console costs more than most of them.
+  const silentConsole = createSilentConsole(host.console)
+  return wrapTask(task, (part) => withoutConsoleOutput(part, silentConsole))
+}

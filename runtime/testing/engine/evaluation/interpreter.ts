@@ -7,6 +7,7 @@
 import { isAssertionError } from '#actor-model/base/assertion'
 import { type Attempt, isBlockFailure, NoDataError, requireTruthValue } from '#runtime/cluster-state/condition'
 import { isRetryable } from '../errors.ts'
+import { isPromiseLike, type Task } from '../task.ts'
 
 export interface InterpreterContext {
   readonly hasEnded: boolean
@@ -41,9 +42,10 @@ export class ConditionInterpreter {
   }
 
   /** Like `attempt`, for a system that is not simulated, whose conditions may be async. */
-  async attemptAsync(call: () => unknown): Promise<Attempt> {
+  *attemptTask(call: () => unknown): Task<Attempt> {
     try {
-      return this.interpretResult(await call())
+      const result = call()
+      return this.interpretResult(isPromiseLike(result) ? yield result : result)
     } catch (error) {
       return this.interpretError(error)
     }

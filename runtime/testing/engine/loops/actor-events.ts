@@ -5,6 +5,7 @@
 
 import type { Address } from '#actor-model/contract'
 import type { InformerCacheChanged } from '#protocol/cache'
+import { EXTERNAL_RESPONSE_TYPES } from '#protocol/external-system'
 import { getRootAddress } from '#runtime/actor-system/handles/spawned'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/actor-system/observation/trace'
 import { findWatchProgress } from '#runtime/inspection/summaries/spawned-actors'
@@ -22,7 +23,7 @@ export type ActorEvent =
   /** The actor and its descendants have sent an event among themselves. */
   | { readonly kind: 'internal' }
 
-const RESPONSE_EVENTS = ['api.response', 'api.discovered', 'call.lost', 'kubectl.finished']
+const RESPONSE_EVENTS = ['api.response', 'api.discovered', 'call.lost', 'kubectl.finished', ...EXTERNAL_RESPONSE_TYPES]
 
 /** Classifies the event of a step that the spawned actor `root`, or one of its descendants, has taken. */
 export function classifyActorEvent(

@@ -131,6 +131,8 @@ function suggestsMistake(event: EventObject, call: ActorSnapshot | undefined): b
   // A command without a rejected request may give its answer by its exit code, as `wait` and `exec` do.
   if (event.type === 'kubectl.finished')
     return (event as KubectlFinished).failures.some(({ status }) => status !== undefined && isMistake(status))
+  // The external system has answered, and either it or the function has thrown.
+  if (event.type === 'external.result' || event.type === 'external.exception') return true
   // The connection was lost, or the request has timed out.
   if (event.type !== 'api.response') return false
   const { code, status } = event as ApiResponse

@@ -40,7 +40,7 @@ export class UserCodeMonitor {
 
   /** Returns a trace observer that throws when a controller hot-loops, or undefined if there is no user code. */
   createSink(): TraceSink | undefined {
-    if (this.controllers.length === 0 && this.webhooks.length === 0) return undefined
+    if (this.controllers.length === 0 && this.webhooks.length === 0 && this.externalSystems.size === 0) return undefined
     const hotLoops = new ControllerHotLoopDetector(this.controllers)
     return (record, snapshots) => {
       if (isExternalRequest(record.event)) this.externalSystems.set(record.event.system, true)
@@ -90,7 +90,7 @@ export class UserCodeMonitor {
           name,
           `the external system ${name} was never called`,
           wasCalled,
-          'call the system from a reconcile function, or remove it from the test.',
+          'call the system from a reconcile function or from fromClient, or remove it from the test.',
         ),
       ),
       ...[...this.errors].map(checkSuccess),

@@ -69,8 +69,8 @@ function* removeEvents(source: PathSource, path: PlannedPath): ShrinkPass {
 }
 
 function* simplifyEvent(choice: EventChoice): Generator<EventChoice> {
-  const { key, overlap } = parseStepKey(choice.key)
-  if (overlap !== undefined) yield { key, drawn: choice.drawn }
+  const { key, timing } = parseStepKey(choice.key)
+  if (timing !== undefined) yield { key, drawn: choice.drawn }
   for (const drawn of choice.drawn?.shrink() ?? []) yield { key: choice.key.replace(key, () => drawn.key), drawn }
 }
 

@@ -39,6 +39,7 @@ import { isWildcard } from '../../graph/step.ts'
 import { type CheckScenarioOptions, checkScenarioEntries } from '../../search/seeds.ts'
 import { type ExploreFaultsOptions, exploreFaultsEntries } from '../../search/systematic/explore-faults.ts'
 import type { GivenPath } from '../paths/given-paths.ts'
+import { isTimerEvent } from '../paths/path.ts'
 import type { PayloadArbitrary } from '../paths/payloads.ts'
 import { bindToPathClock } from './path-clock.ts'
 import { type DelayName, expandTimerNames } from './timer-names.ts'
@@ -117,12 +118,18 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
   /** Releases the system under test at the end of every run, even if the run has failed. */
   readonly teardown?: (system: S) => unknown
   /**
+   * Lets `ms` milliseconds pass in a system without a cluster, as in `(system, ms) => system.timers.tick(ms)`. A model
+   * with `after` transitions needs it. The old state must still hold one millisecond before a timer is due, and the new
+   * state when it is due. Random walks also let time pass between events. The function may be async.
+   */
+  readonly advance?: (system: S, ms: number) => unknown
+  /**
    * For each event type, its action: a function `(system, event, next)` that does this thing to the system. `next` is
    * the model's snapshot after the event. An action may be async. If the transition has a `meta.answer`, such as `409`,
    * the action must return a value that is deeply equal to it.
    *
-   * On a simulated cluster, an `after` transition needs no action, because the test lets the time pass. To give it an
-   * action, use a key such as `'after 30000'`, or the name of the delay.
+   * An `after` transition needs no action, because the test lets the time pass: in the cluster, or else with `advance`.
+   * On a cluster, you can give it an action under a key such as `'after 30000'`, or the name of the delay.
    */
   readonly events: {
     readonly [T in EventType<M>]?: (
@@ -157,7 +164,8 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
   readonly always?: Readonly<Record<string, (system: S) => boolean | undefined | PromiseLike<boolean | undefined>>>
   /**
    * For an `after` transition of the model, how much earlier or later than its delay the cluster may change state. The
-   * default is 10 seconds or a tenth of the delay, whichever is more. See docs/reference/models.md#timers.
+   * default is 10 seconds or a tenth of the delay, whichever is more. With `advance`, it is only how much earlier the
+   * system may change state, and the default is not at all. See docs/reference/models.md#timers.
    */
   readonly timerTolerance?: WaitOptions['within']
   /**
@@ -169,7 +177,8 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
    * Whether to also test events that interrupt each other. For each pair of consecutive events, two paths are added in
    * which the second event does not wait for the first to finish. In one it follows at once, and in the other after
    * half the time that the first needs. Only the state after the second event and the `always` conditions are checked.
-   * This needs a simulated cluster. Default false.
+   * With `faults`, these paths also run under faults, and the second event does not wait for a fault to end. This needs
+   * a simulated cluster. Default false.
    */
   readonly overlap?: boolean
   /**
@@ -177,28 +186,36 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
    * every snapshot, which is a state together with its context. `'shortest'` takes a shortest path to each snapshot,
    * and `'simple'` takes every path without a cycle. `'random'` takes random walks, so the model may be infinite.
    *
+   * Without this option, a system in memory also takes 50 random walks of 100 events, once the paths have passed. That is
+   * a system without a cluster or a `clock`, none of whose functions has returned a promise. With `'random'`, an async
+   * system takes them too.
+   *
    * You can also give a list of paths from `@xstate/graph`, or of event sequences that start in the same state. The
    * test can then pass without reaching every state and event.
    */
   readonly paths?: (typeof PATH_KINDS)[number] | readonly (ModelPath | readonly SampleEvent<M>[])[]
   /**
    * Whether to also send the events that a guard refuses, or that a state does not handle. The action of such an event
-   * runs, and the system must stay in its state. By default these events are not sent, so a system that wrongly accepts
-   * them passes. The warning `refused-events` then names the events that guards refuse.
+   * runs, and the system must stay in its state. Without a cluster, the action may throw, except a `TypeError` or a
+   * failed assertion.
+   *
+   * By default, only the random walks of a system in memory send these events. Where no walks run, the warning
+   * `refused-events` names the events that guards refuse. `true` adds paths that send them to any system, and `false`
+   * never sends them.
    */
   readonly sendIgnoredEvents?: boolean
   /** The traversal options of `@xstate/graph`, and size limits. If `paths` is a list, only `input` and `events` apply. */
   readonly traversal?: TraversalOptions<M>
-  /** With `paths: 'random'`, the number of paths. A small model may have fewer. Default 30. */
+  /** The number of random paths (default 30), and of walks in memory (default 50). A small model may have fewer. */
   readonly count?: number
-  /** The maximum number of events in a random path. Default 10. */
+  /** The maximum number of events in a random path (default 10), and in a walk in memory (default 100). */
   readonly length?: number
   /**
    * Sample data for each event type, such as `{ scale: [{ to: 0 }, { to: 3 }] }`. With random paths, you can give a
    * fast-check generator in place of a list, such as `fc.record({ to: fc.nat() })`. By default, events have no data.
    */
   readonly payloads?: { readonly [T in EventType<M>]?: Payloads<Payload<EventOfType<EventFromLogic<M>, T>>> }
-  /** The seed for random paths and random faults. It does not change the cluster's seed. Default 1. */
+  /** The seed for random paths, walks and random faults. It does not change the cluster's seed. Default 1. */
   readonly seed?: number
   /**
    * The kinds of fault with which each path is run again, such as `['crash', 'power']`. The kinds are those that
@@ -226,7 +243,11 @@ type ValidModelTest = v.InferOutput<typeof modelTestSchema> & { readonly setup: 
 /** A valid test. It has a `setup` even if it was given `cluster`. The samples of `payloads` have moved to `traversal.events`. */
 export type ParsedModelTest = Omit<ValidModelTest, 'payloads'> & {
   readonly payloads?: Readonly<Record<string, PayloadArbitrary<unknown>>>
+  /** Whether the user has left out the option `paths`. */
+  readonly hasDefaultPaths: boolean
 }
+
+export const ADVANCE_WITH_CLUSTER = 'advance: the test itself lets time pass in a cluster. Remove the option.'
 
 const RANDOM_PATH_OPTIONS = ['count', 'length', 'payloads'] as const
 
@@ -246,13 +267,21 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   if (misplaced !== undefined)
     throw new UsageError(`${source}: ${misplaced} is a traversal option; write traversal: { ${misplaced} }`)
   const valid = resolveSetup(parseOptions(modelTestSchema, input, source), source)
-  const test = moveSamplesToTraversal(expandTimerNames(valid, source), source)
+  const hasDefaultPaths = Reflect.get(input, 'paths') === undefined
+  const test = { ...moveSamplesToTraversal(expandTimerNames(valid, source), source), hasDefaultPaths }
   if ('fromState' in test.traversal)
     throw new UsageError(`${source}: fromState is not a traversal option; move it to the top level, beside setup`)
   const wildcard = Object.keys(test.events).find(isWildcard)
   if (wildcard !== undefined)
     throw new UsageError(
       `${source}: events: "${wildcard}" is a wildcard; add an action for each event that it should match`,
+    )
+  if (test.advance !== undefined && test.cluster !== undefined)
+    throw new UsageError(`${source}: ${ADVANCE_WITH_CLUSTER}`)
+  const timer = Object.keys(test.events).find((type) => isTimerEvent({ type }))
+  if (test.advance !== undefined && timer !== undefined)
+    throw new UsageError(
+      `${source}: events: "advance" lets the time pass, so remove the action for the timer "${timer}"`,
     )
   // This looks at `input`, so that only an option that the user has written is refused, and never a default.
   const requireFor = (options: readonly string[], isMet: boolean, need: string): void => {
@@ -261,13 +290,14 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   }
   const isRandom = test.paths === 'random'
   const hasRandomFaults = hasFaults(test) && !test.systematic
-  requireFor(['count', 'length'], isRandom, "paths: 'random'")
+  const mayWalk = isRandom || (hasDefaultPaths && test.cluster === undefined)
+  requireFor(['count', 'length'], mayWalk, "paths: 'random'")
   requireFor(
     ['payloads'],
     isRandom || test.payloads === undefined,
     "paths: 'random', or lists of samples in place of its arbitraries",
   )
-  requireFor(['seed'], isRandom || hasRandomFaults, "paths: 'random' or random faults")
+  requireFor(['seed'], mayWalk || hasRandomFaults, "paths: 'random' or random faults")
   // `faults: 'none'` turns a search off without removing its options.
   if (test.faults === 'none') return test
   requireFor(
@@ -301,7 +331,10 @@ function resolveSetup(test: v.InferOutput<typeof modelTestSchema>, source: strin
  * Turns the lists in `payloads` into sample events of the traversal: `{ scale: [{ to: 3 }] }` becomes
  * `{ type: 'scale', to: 3 }`. Only fast-check arbitraries remain in `payloads`.
  */
-function moveSamplesToTraversal({ payloads = {}, ...test }: ValidModelTest, source: string): ParsedModelTest {
+function moveSamplesToTraversal(
+  { payloads = {}, ...test }: ValidModelTest,
+  source: string,
+): Omit<ParsedModelTest, 'hasDefaultPaths'> {
   const samples: EventObject[] = []
   const arbitraries: Record<string, PayloadArbitrary<unknown>> = {}
   for (const [type, values] of Object.entries(payloads)) {
@@ -378,6 +411,7 @@ const modelFieldsSchema = closedObject({
   cluster: v.optional(clusterSchema),
   setup: v.optional(callbackSchema),
   teardown: v.optional(callbackSchema),
+  advance: v.optional(callbackSchema),
   events: mapOf(callbackSchema),
   states: v.optional(
     mapOf(v.lazy((input) => (typeof input === 'object' ? conditionWithOptionsSchema : bareConditionSchema))),

@@ -2,7 +2,6 @@
 import type { AnyStateMachine, StateMachine } from 'xstate'
 import { formatElapsedTime } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
-import { getFixedDelayMs } from '#actor-model/timer-class'
 import { formatStatePath, listStateNodes } from '#runtime/actor-system/statechart/coverage'
 import { formatTrigger } from '#runtime/diagrams/statechart/model'
 import { matchesEventType } from '../../graph/step.ts'
@@ -34,8 +33,6 @@ interface Timer {
   readonly eventType: string
   /** Its short names that no event of the machine has taken. The first is the one to suggest. */
   readonly names: readonly string[]
-  /** Undefined if a function computes the delay. */
-  readonly delayMs: number | undefined
 }
 
 function listTimers(machine: AnyStateMachine): Timer[] {
@@ -46,13 +43,12 @@ function listTimers(machine: AnyStateMachine): Timer[] {
     .map((transition) => {
       const { eventType, delay } = transition
       const isNumeric = typeof delay === 'number'
-      const delayMs = isNumeric ? delay : getFixedDelayMs(machine.implementations.delays[String(delay)])
       const prefixed = [`after ${delay}`, formatTrigger(transition)]
       if (isNumeric) prefixed.push(`after ${formatElapsedTime(delay)}`)
       const names = prefixed.filter((name) => !descriptors.includes(name))
       // A wildcard stands for the events that have an action, so it takes a name that does not look like a timer's.
       if (!descriptors.some((descriptor) => matchesEventType(descriptor, String(delay)))) names.push(String(delay))
-      return { eventType, names, delayMs }
+      return { eventType, names }
     })
 }
 
@@ -106,23 +102,4 @@ function rejectUnknownTimer(machine: AnyStateMachine, timers: readonly Timer[], 
   const choices = new Set(timers.map(({ names, eventType }) => `"${names[0] ?? eventType}"`))
   const advice = choices.size === 0 ? 'the machine has no "after"' : `choose from ${[...choices].join(', ')}`
   throw new UsageError(`${source}: events: there is no timer "${name}"; ${advice}`)
-}
-
-/**
- * Says that a timer lacks its action, with a line to paste into `events`.
- *
- * @param simulationParameter How an action receives the system's simulation, if it has one.
- */
-export function describeMissingTimerAction(
-  machine: AnyStateMachine,
-  eventType: string,
-  simulationParameter: 'simulation' | '{ simulation }' | undefined,
-): string {
-  const { names = [], delayMs } = listTimers(machine).find((timer) => timer.eventType === eventType) ?? {}
-  const key = `'${(names[0] ?? eventType).replace(/['\\]/g, '\\$&')}'`
-  const delay = delayMs === undefined ? 'the delay' : formatElapsedTime(delayMs)
-  let action = `(${simulationParameter ?? 'system'}) => { /* let ${delay} pass */ }`
-  if (simulationParameter !== undefined && delayMs !== undefined)
-    action = `(${simulationParameter}) => simulation.run('${delay}')`
-  return `events: add an action for the timer "${eventType}". Only on a simulated cluster does a timer need none.\n  ${key}: ${action},`
 }

@@ -6,9 +6,12 @@ import { listRuntimeStimuli, type SearchSettings } from '../../graph/search.ts'
 import { handlesEventType, listHandledEventTypes, type ModelNode, matchesEventType } from '../../graph/step.ts'
 import { LazyModel } from './lazy-model.ts'
 import {
+  createWait,
   formatModelEvent,
   formatSnapshot,
+  getWaitMs,
   isTimerEvent,
+  isWaitEvent,
   type PathSource,
   type PlannedStep,
   removeRepeatedPaths,
@@ -51,8 +54,10 @@ export function followGivenPaths(
   }
   const takeStep = (from: PlannedStep, step: GivenStep): PlannedStep | undefined => {
     const { event } = step
+    if (isWaitEvent(event) && getWaitMs(event) > 0) return createWait(from, getWaitMs(event))
     const isNoOp = isGeneratedNoOp(from.state, step)
-    if (isNoOp && from.state.status === 'done') return { key: getKey(event), event, state: from.state, isIgnored: true }
+    const isAfterEnd = from.state.status === 'done' && (isNoOp || (allowsUnhandled && !isTimerEvent(event)))
+    if (isAfterEnd) return { key: getKey(event), event, state: from.state, isIgnored: true }
     // A path may have an event that a guard refuses, to test that the event changes nothing.
     return send(from, event, allowsUnhandled || isNoOp || handlesEventType(from.state, event.type))
   }
@@ -138,6 +143,6 @@ function describeRejectedEvent({ errors }: SearchSettings, state: AnyMachineSnap
   if (exception !== undefined) return `the machine threw in ${formatSnapshot(state)}: ${exception.message}`
   const refusal = `the model does not accept the event in ${formatSnapshot(state)}`
   const handled = listHandledEventTypes(state)
-  if (state.status !== 'active') return `${refusal}, which is final`
-  return `${refusal}, which handles ${[...handled].join(', ') || 'no event'}. To send it anyway, set sendIgnoredEvents: true.`
+  const reason = state.status === 'active' ? `handles ${[...handled].join(', ') || 'no event'}` : 'is final'
+  return `${refusal}, which ${reason}. To send it anyway, set sendIgnoredEvents: true.`
 }

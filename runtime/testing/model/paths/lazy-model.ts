@@ -2,7 +2,7 @@
 import type { AnyMachineSnapshot } from 'xstate'
 import { type ModelCoverage, measureCoverage } from '../../graph/coverage.ts'
 import { createEventKeys } from '../../graph/identity.ts'
-import { listStimuli, type SearchSettings, tryStep } from '../../graph/search.ts'
+import { getNodeKey, listStimuli, type SearchSettings, tryStep } from '../../graph/search.ts'
 import type { ModelNode, Stimulus } from '../../graph/step.ts'
 import type { EventChoice, PlannedPath, PlannedStep } from './path.ts'
 import { type PayloadArbitrary, restoreEvent } from './payloads.ts'
@@ -15,6 +15,9 @@ export class LazyModel {
   readonly settings: SearchSettings
   private readonly arbitraries: Arbitraries
   private readonly nodes = new WeakMap<AnyMachineSnapshot, ModelNode>()
+  private readonly keys = new WeakMap<AnyMachineSnapshot, string>()
+  /** Long walks return to the same snapshots many times. */
+  private readonly fixedEdges = new Map<string, readonly PlannedStep[]>()
 
   constructor(settings: SearchSettings, root: ModelNode, arbitraries: Arbitraries = new Map()) {
     this.settings = settings
@@ -26,8 +29,22 @@ export class LazyModel {
     return this.nodes.get(state) as ModelNode
   }
 
+  /** Returns a key that is equal for steps after which the machine behaves alike. */
+  getKey(step: PlannedStep): string {
+    const key = this.keys.get(step.state) ?? getNodeKey(this.settings, this.getNode(step))
+    this.keys.set(step.state, key)
+    return key
+  }
+
   /** Lists the edges for sample events, timers, and event types without a fast-check arbitrary. */
-  listFixedEdges(from: PlannedStep): PlannedStep[] {
+  listFixedEdges(from: PlannedStep): readonly PlannedStep[] {
+    const key = this.getKey(from)
+    const edges = this.fixedEdges.get(key) ?? this.computeFixedEdges(from)
+    this.fixedEdges.set(key, edges)
+    return edges
+  }
+
+  private computeFixedEdges(from: PlannedStep): PlannedStep[] {
     const getKey = createEventKeys()
     return listStimuli(this.settings, this.getNode(from), [...this.arbitraries.keys()]).flatMap(
       (stimulus) => this.step(from, stimulus, { key: getKey(stimulus.event) }) ?? [],

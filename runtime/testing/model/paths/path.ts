@@ -2,6 +2,7 @@
 
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { uniqueBy } from '#actor-model/base/collections'
+import { formatElapsedTime } from '#actor-model/options/duration'
 import { formatStatePath } from '#runtime/actor-system/statechart/coverage'
 import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
 import { getActiveStates } from '#runtime/actor-system/statechart/xstate-internals'
@@ -21,11 +22,15 @@ export interface EventChoice {
 export interface PlannedStep extends EventChoice {
   readonly event: EventObject
   readonly state: AnyMachineSnapshot
-  /** Set if the event takes no transition, because a guard refuses it or no active state handles it. */
+  /** Set if the event takes no transition, because a guard refuses it, no active state handles it, or it is a wait. */
   readonly isIgnored?: boolean
   /** Set if the event does not wait for the previous one to settle. The `key` says so too. */
   readonly overlap?: Overlap
+  /** Set if the event waits until half of a pending timer's delay has passed on a cluster. The `key` says so too. */
+  readonly isMidTimer?: boolean
 }
+
+const MID_TIMER = 'mid-timer'
 
 /** When an event follows one that has not settled: at once, or after half the time that the other needs. */
 export const OVERLAPS = ['at once', 'halfway'] as const
@@ -71,20 +76,33 @@ export function addOverlap(prefix: PlannedPath, step: PlannedStep, overlap: Over
   return { ...step, key: `${step.key} ${overlap}`, overlap }
 }
 
-/** Splits the key of a step into that of its event, and its overlap. */
-export function parseStepKey(key: string): { readonly key: string; readonly overlap: Overlap | undefined } {
-  const overlap = OVERLAPS.find((each) => key.endsWith(` ${each}`))
-  return { key: overlap ? key.slice(0, -overlap.length - 1) : key, overlap }
+export const hasOverlap = (path: PlannedPath): boolean => path.some(({ overlap }) => overlap !== undefined)
+
+export const markMidTimer = (step: PlannedStep): PlannedStep => ({
+  ...step,
+  key: `${step.key} ${MID_TIMER}`,
+  isMidTimer: true,
+})
+
+/** When an event is sent, unless that is as soon as the previous step has passed. */
+type Timing = Overlap | typeof MID_TIMER
+
+/** Splits the key of a step into that of its event, and its timing. */
+export function parseStepKey(key: string): { readonly key: string; readonly timing: Timing | undefined } {
+  const timing = ([...OVERLAPS, MID_TIMER] as const).find((each) => key.endsWith(` ${each}`))
+  return { key: timing ? key.slice(0, -timing.length - 1) : key, timing }
 }
 
 /** Returns the step that an event takes after `prefix`, or undefined if the model does not accept the event. */
 export function takeEvent(source: PathSource, prefix: PlannedPath, choice: EventChoice): PlannedStep | undefined {
-  const { key, overlap } = parseStepKey(choice.key)
+  const { key, timing } = parseStepKey(choice.key)
+  if (key.startsWith(WAIT_KEY_PREFIX)) return createWait(getLastStep(prefix), Number(key.slice(WAIT_KEY_PREFIX.length)))
   // A user's path may have an event that the model refuses, which is no edge.
   const step =
     source.findEdge(getLastStep(prefix), { key, drawn: choice.drawn }) ??
     listPlannedSteps(source, prefix).find((planned) => planned.key === key)
-  return step && overlap ? addOverlap(prefix, step, overlap) : step
+  if (step === undefined || timing === undefined) return step
+  return timing === MID_TIMER ? markMidTimer(step) : addOverlap(prefix, step, timing)
 }
 
 /** Builds the path that these events take from the start. Events that the model does not accept are skipped. */
@@ -109,14 +127,31 @@ export const listActiveKeys = (snapshot: AnyMachineSnapshot): string[] => [
 /** Whether the event is that of an `after` transition. */
 export const isTimerEvent = ({ type }: EventObject): boolean => type.startsWith('xstate.after.')
 
+/** The event `{ type: 'orrery.wait', ms }` lets time pass in which no timer of the model fires. */
+const WAIT_EVENT = 'orrery.wait'
+const WAIT_KEY_PREFIX = `${WAIT_EVENT} `
+
+export const isWaitEvent = ({ type }: EventObject): boolean => type === WAIT_EVENT
+
+/** Returns the length of a wait, or 0 for any other event. */
+export const getWaitMs = (event: EventObject): number => (isWaitEvent(event) ? Reflect.get(event, 'ms') : 0)
+
+export function createWait({ state }: PlannedStep, ms: number): PlannedStep {
+  const event = { type: WAIT_EVENT, ms }
+  return { key: WAIT_KEY_PREFIX + ms, event, state, isIgnored: true }
+}
+
 /** Lists the event keys of a path, from which `followEvents` can rebuild the path. */
 export const listEventKeys = (path: readonly PlannedStep[]): string[] => path.slice(1).map(({ key }) => key)
 
 export const getPathKey = (path: readonly PlannedStep[]): string => listEventKeys(path).join('\n')
 
 /** Formats an event as its type and payload. A payload recorded from a cluster run is too large, and is omitted. */
-export const formatModelEvent = ({ type, ...payload }: EventObject): string =>
-  Object.keys(payload).length === 0 || '$delivery' in payload ? type : `${type} ${formatValue(payload)}`
+export function formatModelEvent(event: EventObject): string {
+  if (isWaitEvent(event)) return `wait ${formatElapsedTime(getWaitMs(event))}`
+  const { type, ...payload } = event
+  return Object.keys(payload).length === 0 || '$delivery' in payload ? type : `${type} ${formatValue(payload)}`
+}
 
 /** Formats a snapshot as `"open" with {"count":1}`, or as `the context {"count":1}` if the machine has no states. */
 export function formatSnapshot({ value, context }: AnyMachineSnapshot): string {
@@ -126,8 +161,10 @@ export function formatSnapshot({ value, context }: AnyMachineSnapshot): string {
   return `"${state}"${hasContext ? ` with ${formatValue(context)}` : ''}`
 }
 
-export const formatStepEvent = ({ event, overlap }: PlannedStep): string =>
-  overlap ? `${formatModelEvent(event)} (${overlap})` : formatModelEvent(event)
+export function formatStepEvent({ event, overlap, isMidTimer }: PlannedStep): string {
+  const timing = isMidTimer ? MID_TIMER : overlap
+  return timing ? `${formatModelEvent(event)} (${timing})` : formatModelEvent(event)
+}
 
 /** Formats the state value after a step, or the context if the machine has no states. */
 export const formatStepState = ({ state }: PlannedStep): string =>

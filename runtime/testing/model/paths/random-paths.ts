@@ -4,10 +4,11 @@ import type { AnyMachineSnapshot, AnyStateNode } from 'xstate'
 import { deriveRandom } from '#actor-model/contract'
 import { listTransitions } from '#runtime/actor-system/statechart/coverage'
 import { getActiveStates } from '#runtime/actor-system/statechart/xstate-internals'
-import { getNodeKey, type SearchSettings } from '../../graph/search.ts'
+import type { SearchSettings } from '../../graph/search.ts'
 import type { ModelNode } from '../../graph/step.ts'
+import type { StepTime } from '../timers/model-clock.ts'
 import { type Arbitraries, LazyModel } from './lazy-model.ts'
-import { type EventChoice, getPathKey, type PathSource, type PlannedStep } from './path.ts'
+import { createWait, type EventChoice, getPathKey, type PathSource, type PlannedStep } from './path.ts'
 import { type DrawnEvent, drawEvent, type PayloadArbitrary } from './payloads.ts'
 
 export interface WalkOptions {
@@ -17,6 +18,15 @@ export interface WalkOptions {
   readonly arbitraries: Arbitraries
   /** A walk is kept only if this returns true for its last snapshot. */
   readonly toState: (snapshot: AnyMachineSnapshot) => boolean
+  /** Set for the long walks of a system in memory. */
+  readonly inMemory?: {
+    /** Whether the test can carry out and check a step. */
+    readonly canRun: (step: PlannedStep) => boolean
+    /** Lists the events to send after `from` although the model ignores them. */
+    readonly listIgnored: (from: PlannedStep, payloadSeed: number) => readonly PlannedStep[]
+    /** The time at which a walk starts, if the test can let time pass. */
+    readonly start: StepTime | undefined
+  }
 }
 
 type Walk = readonly PlannedStep[]
@@ -27,33 +37,45 @@ const ATTEMPTS_PER_WALK = 5
 const MAX_PAYLOAD_ATTEMPTS = 20
 /** The number of new payloads per event type with which the shrinker looks for a shorter path. */
 const PAYLOADS_TO_TRY_WHEN_SHRINKING = 3
+/** How many times more likely a long walk is to send an event of a type that it favours. */
+const FAVOURED_WEIGHT = 8
 
 /** Generates distinct random paths. Exceptions that the machine throws are collected in `settings.errors`. */
 export function generateRandomPaths(settings: SearchSettings, root: ModelNode, options: WalkOptions): PathSource {
   const model = new LazyModel(settings, root, options.arbitraries)
-  const walker = new RandomWalker(model, options)
-  const walks = new Map<string, Walk>()
-  for (let i = 0; walks.size < options.count && i < options.count * ATTEMPTS_PER_WALK; i++) {
-    const walk = walker.walk(i % 2 === 1)
-    if (options.toState((walk.at(-1) as PlannedStep).state)) walks.set(getPathKey(walk), walk)
-  }
-  const paths = [...walks.values()]
+  const paths = [...generateWalks(model, options)]
   return {
     paths,
     takenEvents: new Set(paths.flat().map(({ event }) => event.type)),
     isBounded: false,
     findEdge: (from, choice) => model.findEdge(from, choice),
-    listChoices: (from) => [
-      ...model.listFixedEdges(from),
-      ...[...options.arbitraries].flatMap(([type, arbitrary]) =>
-        Array.from({ length: PAYLOADS_TO_TRY_WHEN_SHRINKING }, (_, i) =>
-          toChoice(drawEvent(type, arbitrary, deriveRandom(options.seed, 'shrink', i))),
-        ),
-      ),
-    ],
+    listChoices: (from) => listChoicesToShrink(model, from, options),
     getCoverage: (covered) => model.getCoverage(covered),
   }
 }
+
+/** Yields distinct walks. Each is computed when it is asked for. */
+export function* generateWalks(model: LazyModel, options: WalkOptions): Generator<Walk> {
+  const walker = new RandomWalker(model, options)
+  const keys = new Set<string>()
+  for (let i = 0; keys.size < options.count && i < options.count * ATTEMPTS_PER_WALK; i++) {
+    const walk = walker.walk(i % 2 === 1)
+    const key = getPathKey(walk)
+    if (keys.has(key) || !options.toState((walk.at(-1) as PlannedStep).state)) continue
+    keys.add(key)
+    yield walk
+  }
+}
+
+/** Lists the events with which the shrinker looks for a shorter path from `from`. */
+export const listChoicesToShrink = (model: LazyModel, from: PlannedStep, options: WalkOptions): EventChoice[] => [
+  ...model.listFixedEdges(from),
+  ...[...options.arbitraries].flatMap(([type, arbitrary]) =>
+    Array.from({ length: PAYLOADS_TO_TRY_WHEN_SHRINKING }, (_, i) =>
+      toChoice(drawEvent(type, arbitrary, deriveRandom(options.seed, 'shrink', i))),
+    ),
+  ),
+]
 
 const toChoice = (drawn: DrawnEvent): EventChoice => ({ key: drawn.key, drawn })
 
@@ -67,6 +89,7 @@ class RandomWalker {
   /** The shortest known walk to each snapshot that a walk has visited. */
   private readonly routes = new Map<string, Walk>()
   private randomCount = 0
+  private walkCount = 0
 
   constructor(model: LazyModel, options: WalkOptions) {
     this.model = model
@@ -78,10 +101,16 @@ class RandomWalker {
   walk(isDirected: boolean): Walk {
     const walk = [...(this.findPrefix(isDirected) ?? [this.model.root])]
     let route: Walk = []
+    let time = this.options.inMemory?.start
+    this.walkCount++
     for (let i = 0; i <= this.options.length; i++) {
-      const edge = walk[i] ?? this.chooseEdge(route)
+      // A prefix was found at other times, so a timer may overtake one of its steps.
+      if (i > 0 && i < walk.length && time?.allows(walk[i] as PlannedStep) === false) walk.length = i
+      const edge = walk[i] ?? this.chooseEdge(route, time)
       if (edge === undefined) break
       walk[i] = edge
+      if (i > 0) time = time?.take(edge)
+      if (edge.isIgnored) continue
       this.cover(edge)
       route = this.findRoute(route, edge)
     }
@@ -97,22 +126,45 @@ class RandomWalker {
     return this.pick(known.map(([, walk]) => walk).filter(leadsToUncoveredTransition))
   }
 
-  private chooseEdge(route: Walk): PlannedStep | undefined {
+  private chooseEdge(route: Walk, time: StepTime | undefined): PlannedStep | undefined {
     const from = route.at(-1) as PlannedStep
     const drawn = [...this.options.arbitraries].flatMap(
       ([type, arbitrary]) => this.drawEdge(from, type, arbitrary) ?? [],
     )
-    const edges = [...this.model.listFixedEdges(from), ...drawn]
+    const { inMemory } = this.options
+    const isPossible = (edge: PlannedStep): boolean => time?.allows(edge) !== false && inMemory?.canRun(edge) !== false
+    const edges = [...this.model.listFixedEdges(from), ...drawn].filter(isPossible)
     for (const edge of edges)
       for (const transition of this.model.getNode(edge).transitions)
         if (route.length + 1 < (this.shortest.get(transition)?.length ?? Infinity))
           this.shortest.set(transition, [...route, edge])
-    return this.pick(edges.filter((edge) => this.isNew(edge))) ?? this.pick(edges)
+    const uncovered = this.pick(edges.filter((edge) => this.isNew(edge)))
+    if (uncovered !== undefined) return uncovered
+    if (inMemory === undefined) return this.pick(edges)
+    const ignored = time?.dueTimer === undefined ? inMemory.listIgnored(from, this.nextRandom()) : []
+    const waits = time !== undefined && time.halfwayMs > 0 ? [createWait(from, time.halfwayMs)] : []
+    return this.pickFavoured([...edges, ...ignored, ...waits])
+  }
+
+  /**
+   * Each walk favours a random half of the event types, as in swarm testing (Groce et al., 2012). With equal chances,
+   * hardly any walk would repeat one event often enough to fill a counter before another event resets it.
+   */
+  private pickFavoured(steps: readonly PlannedStep[]): PlannedStep | undefined {
+    const isFavoured = ({ event }: PlannedStep): boolean =>
+      deriveRandom(this.options.seed, `favoured ${event.type}`, this.walkCount) % 2 === 0
+    const weights = steps.map((step) => (isFavoured(step) ? FAVOURED_WEIGHT : 1))
+    let rest = this.nextRandom() % weights.reduce((sum, weight) => sum + weight, 0)
+    for (const [i, weight] of weights.entries()) {
+      if (rest < weight) return steps[i]
+      rest -= weight
+    }
+    return undefined
   }
 
   /** Extends a route by an edge, unless a shorter one leads to the same snapshot. */
   private findRoute(previous: Walk, edge: PlannedStep): Walk {
-    const key = getNodeKey(this.model.settings, this.model.getNode(edge))
+    const key = this.model.getKey(edge)
     const known = this.routes.get(key)
     const route = known !== undefined && known.length <= previous.length + 1 ? known : [...previous, edge]
     this.routes.set(key, route)

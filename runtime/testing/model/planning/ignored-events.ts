@@ -1,4 +1,4 @@
-/** Finds the events that take no transition, because a guard refuses them or no active state handles them. */
+/** Finds the events that take no transition, because a guard refuses them, no state handles them, or the model has ended. */
 
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { deriveRandom } from '#actor-model/contract'
@@ -7,7 +7,7 @@ import { getActiveStates } from '#runtime/actor-system/statechart/xstate-interna
 import { createEventKeys } from '../../graph/identity.ts'
 import { startMachine } from '../../graph/machine-model.ts'
 import { type SearchSettings, tryStep } from '../../graph/search.ts'
-import { matchesEventType } from '../../graph/step.ts'
+import { type ModelNode, matchesEventType } from '../../graph/step.ts'
 import type { ParsedModelTest } from '../options/test-options.ts'
 import type { Arbitraries } from '../paths/lazy-model.ts'
 import {
@@ -35,6 +35,7 @@ export class IgnoredEvents {
   /** An event of each type from the paths. It supplies the payload in a state that has no sample. */
   private readonly examples: ReadonlyMap<string, EventObject>
   private readonly getKey = createEventKeys()
+  private readonly nodes = new WeakMap<AnyMachineSnapshot, ModelNode>()
 
   constructor(test: ParsedModelTest, settings: SearchSettings, source: PathSource) {
     this.test = test
@@ -87,14 +88,20 @@ export class IgnoredEvents {
     }
   }
 
-  private findEdge(state: AnyMachineSnapshot, { key, drawn }: EventChoice): PlannedStep | undefined {
+  /** Draws one payload for an event type that has an arbitrary. Returns undefined unless the model ignores the event. */
+  drawEdge(state: AnyMachineSnapshot, type: string, seed: number): PlannedStep | undefined {
+    const arbitrary = this.arbitraries.get(type)
+    const drawn = arbitrary && drawEvent(type, arbitrary, seed)
+    return drawn && this.findEdge(state, { key: drawn.key, drawn })
+  }
+
+  findEdge(state: AnyMachineSnapshot, { key, drawn }: EventChoice): PlannedStep | undefined {
     const event = drawn?.event ?? restoreEvent(key, this.arbitraries)
     if (event === undefined) return this.listEdges(state).find((edge) => edge.key === key)
     return this.isIgnored(state, event) ? { key, drawn, event, state, isIgnored: true } : undefined
   }
 
-  private listEdges(state: AnyMachineSnapshot, types = this.types): PlannedStep[] {
-    if (state.status !== 'active') return []
+  listEdges(state: AnyMachineSnapshot, types = this.types): PlannedStep[] {
     return types
       .flatMap((type) => this.listCandidates(state, type))
       .filter(({ event }) => this.isIgnored(state, event))
@@ -115,8 +122,11 @@ export class IgnoredEvents {
   }
 
   private isIgnored(state: AnyMachineSnapshot, event: EventObject): boolean {
-    if (state.status !== 'active') return false
-    const node = startMachine(this.settings.machine, undefined, state)
+    const { stopWhen, filterEvents } = this.settings
+    // A machine that has ended takes no step, not even by a transition of its root.
+    if (state.status !== 'active') return !stopWhen?.(state) && (filterEvents?.(state, event) ?? true)
+    const node = this.nodes.get(state) ?? startMachine(this.settings.machine, undefined, state)
+    this.nodes.set(state, node)
     return tryStep(this.settings, node, { event })?.transitions.length === 0
   }
 }
@@ -128,6 +138,7 @@ export const explainIgnoredEvent = ({ state, event }: PlannedStep): string =>
     : 'the model does not handle this event here'
 
 function hasGuardFor(snapshot: AnyMachineSnapshot, type: string): boolean {
+  if (snapshot.status !== 'active') return false
   return getActiveStates(snapshot)
     .flatMap((node) => [...node.transitions.values()].flat())
     .some(({ eventType, guard }) => guard !== undefined && matchesEventType(eventType, type))

@@ -13,13 +13,16 @@ import {
   formatSnapshot,
   getLastStep,
   isTimerEvent,
+  isWaitEvent,
   listPlannedSteps,
+  type PathSource,
   type PlannedPath,
   type PlannedStep,
   takeEvent,
 } from '../paths/path.ts'
 import { listStepTransitions } from '../steps/step-claims.ts'
-import { hasCheck, type ModelPlan } from './test-plan.ts'
+import { listStepTimes } from '../timers/model-clock.ts'
+import { findWalksOf, hasCheck, type ModelPlan } from './test-plan.ts'
 
 /** Random paths draw a new payload for nearly every step, so only this many are offered for each event. */
 const MAX_DRAWN_SAMPLES = 5
@@ -34,15 +37,18 @@ export interface NextStep {
 export function listNextSteps(plan: ModelPlan, path: PlannedPath): NextStep[] {
   const { test } = plan
   const from = getLastStep(path)
+  const source: PathSource = findWalksOf(plan, path) ?? plan
+  const time = test.advance && listStepTimes(test.machine, path).at(-1)
   const candidates: PlannedStep[] = [
-    ...(plan.listEdges?.(from) ?? []),
-    ...listPlannedSteps(plan, path).filter(({ overlap }) => overlap === undefined),
-    ...(plan.listChoices?.(from) ?? []).flatMap((choice) => takeEvent(plan, path, choice) ?? []),
+    ...(source.listEdges?.(from) ?? []),
+    ...listPlannedSteps(source, path).filter(({ overlap }) => overlap === undefined),
+    ...(source.listChoices?.(from) ?? []).flatMap((choice) => takeEvent(source, path, choice) ?? []),
   ]
   const steps = groupBy(candidates, ({ key }) => key)
     .map(([first]) => first)
-    .filter(({ event }) => isTimerEvent(event) || Object.hasOwn(test.events, event.type))
+    .filter(({ event }) => isTimerEvent(event) || isWaitEvent(event) || Object.hasOwn(test.events, event.type))
     .filter(({ state }) => hasCheck(test, state))
+    .filter((step) => time?.allows(step) !== false)
   return groupBy(steps, ({ event }) => event.type).flatMap((samples) =>
     samples
       .filter(({ drawn }, i) => drawn === undefined || i < MAX_DRAWN_SAMPLES)

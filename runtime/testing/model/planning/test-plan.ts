@@ -26,7 +26,7 @@ import {
 import type { ModelCoverage } from '../../graph/coverage.ts'
 import { formatValue } from '../../graph/identity.ts'
 import {
-  createMachineModel,
+  buildMachineModel,
   type MachineModelOptions,
   resolveSettings,
   startMachine,
@@ -53,17 +53,23 @@ import { LazyModel } from '../paths/lazy-model.ts'
 import { planOverlaps } from '../paths/overlap.ts'
 import {
   formatModelEvent,
+  formatPath,
   getStateKey,
   isTimerEvent,
+  isWaitEvent,
   listActiveKeys,
   type PathSource,
   type PlannedPath,
   type PlannedStep,
+  removeRepeatedPaths,
 } from '../paths/path.ts'
 import { generateRandomPaths, type WalkOptions } from '../paths/random-paths.ts'
 import { answersEveryEvent, findInvalidAnswer, hasAnswers } from '../steps/answers.ts'
+import { schedulePath } from '../timers/model-clock.ts'
+import { hasTimers } from '../timers/timed-step.ts'
 import { SequencePlanner } from './distinguishing-sequences.ts'
 import { IgnoredEvents } from './ignored-events.ts'
+import { getCombinedCoverage, Walks } from './walks.ts'
 
 export interface ModelPlan extends PathSource {
   readonly test: ParsedModelTest
@@ -72,6 +78,8 @@ export interface ModelPlan extends PathSource {
   /** The untested states and events that make the verdict inconclusive. */
   readonly gaps: readonly Diagnostic[]
   readonly warnings: readonly Warning[]
+  /** Returns the walks that follow the paths if the system is in memory. Absent if the options rule them out. */
+  readonly getWalks?: () => Walks
 }
 
 type PlannedSource = PathSource & Pick<ModelPlan, 'warnings'>
@@ -91,7 +99,7 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   }
   const planned = planPaths(test, reject)
   reject(findInvalidAnswer(test.machine))
-  const source = addDistinguishingSequences(test, planned)
+  const source = addWaits(test, addDistinguishingSequences(test, planned), reject)
   const { paths, takenEvents } = source
   if (paths.length === 0) reject('no path ends in traversal.toState, so nothing would be tested')
   const steps = [...new Set(paths.flat())]
@@ -99,14 +107,9 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
     findUnknownState(test) ?? findUnknownEventInWarnings(test) ?? findMissingActionOrCheck(test, steps, takenEvents),
   )
   const coverage = source.getCoverage(paths)
-  const untested = [
-    ...findUntestedStates(test, steps, coverage),
-    ...findUntestedEvents(test, steps, takenEvents, coverage),
-  ]
-  const { gaps, warnings } = classifyUntested(test, untested, coverage)
-  const plan = planIgnoredEvents(
-    { ...source, test, coverage, gaps, warnings: [...source.warnings, ...warnings] },
-    reject,
+  const { gaps, warnings } = findUntested(test, steps, takenEvents, coverage)
+  const plan = planWalks(
+    planIgnoredEvents({ ...source, test, coverage, gaps, warnings: [...source.warnings, ...warnings] }, reject),
   )
   if (!test.overlap) return plan
   const overlaps = planOverlaps(source).filter(
@@ -114,6 +117,20 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   )
   if (overlaps.length === 0) reject('overlap: no two events follow each other, apart from timers. Remove the option.')
   return { ...plan, paths: [...plan.paths, ...overlaps] }
+}
+
+/** Reports the states, events and transitions that these steps leave untested. */
+export function findUntested(
+  test: ParsedModelTest,
+  steps: readonly PlannedStep[],
+  takenEvents: ReadonlySet<string>,
+  coverage: ModelCoverage,
+): Pick<ModelPlan, 'gaps' | 'warnings'> {
+  const untested = [
+    ...findUntestedStates(test, steps, coverage),
+    ...findUntestedEvents(test, steps, takenEvents, coverage),
+  ]
+  return classifyUntested(test, untested, coverage)
 }
 
 const OPTIONS_INVALID_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs']
@@ -157,7 +174,7 @@ function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PlannedSource
 
 /** Builds the graph of all snapshots. Rejects a machine that throws, or that has too many snapshots and no bound. */
 function createFiniteModel(
-  { machine, traversal: { limit, maxDepth, maxStates } }: ParsedModelTest,
+  { machine, advance, traversal: { limit, maxDepth, maxStates } }: ParsedModelTest,
   options: MachineModelOptions<AnyStateMachine>,
   reject: ThrowIfProblem,
 ) {
@@ -166,7 +183,9 @@ function createFiniteModel(
     reject(
       'this machine is a part of Kubernetes, whose events come from the other components. To generate and replay its paths, use createMachineModel. To test it in a cluster, write a model of what a user does; see docs/guides/built-in-machines.md',
     )
-  const model = createMachineModel(machine, limit === undefined ? options : { maxStates: limit, ...options })
+  const limited = limit === undefined ? options : { maxStates: limit, ...options }
+  const settings = { ...resolveSettings(machine, limited), hasExactTimes: advance !== undefined }
+  const model = buildMachineModel(machine, limited, settings)
   for (const { path, ...exception } of model.errors) {
     const earlierEvents = path.steps.slice(1).map(({ event }) => event)
     reject(describeException({ ...exception, earlierEvents }, 'a list of samples for it to the "payloads" option'))
@@ -229,21 +248,83 @@ function addDistinguishingSequences(test: ParsedModelTest, source: PlannedSource
   return { ...source, paths, warnings: [...source.warnings, ...warnings] }
 }
 
-/** Adds the paths of `sendIgnoredEvents`, or a warning if that option is off and guards refuse events. */
+/** With `advance`, adds the waits that the order of each path's timers needs, and cuts a path that no waits can save. */
+function addWaits(test: ParsedModelTest, source: PlannedSource, reject: ThrowIfProblem): PlannedSource {
+  if (test.advance === undefined) return source
+  const scheduled = source.paths.map((path) => schedulePath(test.machine, source, path))
+  const cuts = scheduled.flatMap(({ path, overtaken }) =>
+    overtaken ? [`${formatModelEvent(overtaken.event)} cannot follow ${formatPath(path)}`] : [],
+  )
+  if (Array.isArray(test.paths)) reject(cuts[0] && `paths: the delays of the timers rule out a path: ${cuts[0]}`)
+  const warnings = warnOfItems([...new Set(cuts)].slice(0, MAX_LISTED_CUTS), {
+    id: 'timer-order',
+    property: CUT_PATHS,
+    message: "Some paths end early, because the delays of the model's `after` timers rule out their next step.",
+    why: 'The rest of each such path was not tested, and does not count as covered.',
+    fix: 'exclude the impossible orders with traversal.filterEvents.',
+  })
+  const removeWaits = (path: PlannedPath): PlannedPath => path.filter(({ event }) => !isWaitEvent(event))
+  return {
+    ...source,
+    paths: removeRepeatedPaths(scheduled.map(({ path }) => path)),
+    getCoverage: (paths) => source.getCoverage(paths.map(removeWaits)),
+    warnings: [...source.warnings, ...warnings],
+  }
+}
+
+/** The `property` of the warning about paths that `addWaits` has cut. */
+export const CUT_PATHS = 'paths that end early'
+const MAX_LISTED_CUTS = 3
+
+const hasRecordedPayloads = ({ paths }: PathSource): boolean =>
+  paths.some((path) => path.some(({ event }) => '$delivery' in event))
+
+/** Offers the walks of a system in memory, unless the test has a `cluster` or has chosen other paths. */
+function planWalks(plan: ModelPlan): ModelPlan {
+  const { test } = plan
+  const wantsWalks = test.hasDefaultPaths || test.paths === 'random'
+  if (!wantsWalks || test.cluster !== undefined || hasRecordedPayloads(plan)) return plan
+  // A walk asks this for every edge of every step.
+  const checked = new WeakMap<AnyMachineSnapshot, boolean>()
+  const isChecked = ({ state }: PlannedStep): boolean => {
+    if (!checked.has(state)) checked.set(state, hasCheck(test, state))
+    return checked.get(state) === true
+  }
+  let walks: Walks | undefined
+  return {
+    ...plan,
+    getWalks: () => (walks ??= new Walks(test, resolveSettings(test.machine, toModelOptions(test)), plan, isChecked)),
+    getCoverage: (paths) => (walks ? getCombinedCoverage(plan, walks, paths) : plan.getCoverage(paths)),
+  }
+}
+
+/** Returns the walks if `path` is one of them, or was made from one. */
+export function findWalksOf(plan: ModelPlan, path: PlannedPath): Walks | undefined {
+  const isPlanned = plan.paths.some(([root]) => root === path[0])
+  const walks = isPlanned ? undefined : plan.getWalks?.()
+  return walks?.includes(path) ? walks : undefined
+}
+
+/** Adds the paths of `sendIgnoredEvents`, or a warning if that option is not set and guards refuse events. */
 function planIgnoredEvents(plan: ModelPlan, reject: ThrowIfProblem): ModelPlan {
   const { test } = plan
-  const isRecorded = plan.paths.some((path) => path.some(({ event }) => '$delivery' in event))
+  const isRecorded = hasRecordedPayloads(plan)
   if (isRecorded && test.sendIgnoredEvents) reject('sendIgnoredEvents does not apply to recorded payloads')
   if (isRecorded) return plan
-  const needsIgnoredEvents = test.sendIgnoredEvents || isWarningOn(test.warnings, 'refused-events')
+  const needsIgnoredEvents = test.sendIgnoredEvents ?? isWarningOn(test.warnings, 'refused-events')
   if (!needsIgnoredEvents) return plan
   const ignored = new IgnoredEvents(test, resolveSettings(test.machine, toModelOptions(test)), plan)
-  if (test.sendIgnoredEvents) return { ...plan, ...ignored.addToPaths() }
+  if (test.sendIgnoredEvents) {
+    const source = ignored.addToPaths()
+    // An added path may reach its ignored event by a shorter way, which needs other waits.
+    const paths = source.paths.map((path) => (test.advance ? schedulePath(test.machine, source, path).path : path))
+    return { ...plan, ...source, paths: removeRepeatedPaths(paths) }
+  }
   const warnings = warnOfItems(ignored.listUnsentRefusals(), {
     id: 'refused-events',
     message: 'The following events were never sent in the states where a guard of the model refuses them.',
     why: 'The test would pass even if your system accepted them there.',
-    fix: "set sendIgnoredEvents: true, which also sends the events that a state does not handle. If the guards only keep the model small, set warnings: { 'refused-events': 'off' }.",
+    fix: 'set sendIgnoredEvents: true, which also sends the events that a state does not handle. If the guards only keep the model small, set sendIgnoredEvents: false.',
   })
   return { ...plan, warnings: [...plan.warnings, ...warnings] }
 }
@@ -312,6 +393,7 @@ interface UntestedItem {
   readonly gap: Diagnostic
   /** Whether some path reaches a state that is one transition away from the untested state or event. */
   readonly isAdjacent: boolean
+  readonly isState?: boolean
 }
 
 /**
@@ -324,14 +406,18 @@ function classifyUntested(
   coverage: ModelCoverage,
 ): Pick<ModelPlan, 'gaps' | 'warnings'> {
   const { toState, stopWhen, filterEvents } = test.traversal
-  const isSelected = Array.isArray(test.paths) || (toState ?? stopWhen ?? filterEvents) !== undefined
+  const isSelected = Array.isArray(test.paths) || (toState ?? stopWhen) !== undefined
   if (isSelected) return { gaps: [], warnings: [] }
   // With `fromState`, a part of the model may be out of reach by design, so only what borders on the paths is a gap.
-  const gaps = untested.filter(({ isAdjacent }) => isAdjacent || test.fromState === undefined).map(({ gap }) => gap)
+  const missed = untested.filter(({ isAdjacent }) => isAdjacent || test.fromState === undefined)
+  // `filterEvents` names the events to leave out, but may cut off a state by accident.
+  if (filterEvents !== undefined)
+    return { gaps: missed.filter(({ isState }) => isState).map(({ gap }) => gap), warnings: [] }
+  const gaps = missed.map(({ gap }) => gap)
   const warnings = warnOfItems(listUntakenTransitions(test, coverage), {
     id: 'untaken-transitions',
     message: 'No path takes the following transitions of the model.',
-    why: 'They were not tested. Usually a guard is false for every payload that was tried.',
+    why: `They were not tested. Usually a guard is false for every payload that was tried${hasTimers(test.machine) ? ', or another timer always fires first' : ''}.`,
     fix: `add an entry to \`payloads\` that satisfies the guard, ${test.paths === 'random' ? 'raise `count` or `length`' : 'raise any limits in `traversal`'}, or list the event in \`allowUnreached\`.`,
   })
   return { gaps, warnings }
@@ -396,7 +482,8 @@ function findMissingActionOrCheck(
   const unknown = Object.keys(test.events).find((type) => !taken.has(type) && findTransitions(test, type).length === 0)
   const hint = unknown === undefined ? '' : `. There is one for "${unknown}", which the model never takes`
   for (const { event, state } of steps) {
-    const needsAction = event.type !== 'xstate.init' && !isTimerEvent(event)
+    const needsAction = event.type !== 'xstate.init' && !isTimerEvent(event) && !isWaitEvent(event)
+    if (isWaitEvent(event) && test.advance === undefined) return 'paths: a wait needs the option "advance"'
     if (needsAction && !Object.hasOwn(test.events, event.type))
       return `events: a path sends an event that has no function to carry it out; add an action for "${event.type}"${hint}`
     if (!hasCheck(test, state))
@@ -427,6 +514,7 @@ function findUntestedStates(test: ParsedModelTest, steps: PlannedPath, { states 
         formatCoverageAdvice(test),
       ),
       isAdjacent: targets.includes(name) || !states.unreached.includes(name),
+      isState: true,
     }))
 }
 
@@ -450,9 +538,11 @@ function findUntestedEvents(
     .filter((type) => !planned.has(type) && !test.allowUnreached.includes(type))
     .filter((type) => taken.has(type) || findTransitions(test, type).some((each) => joinsReachedStates(each, coverage)))
     .map((type) => {
-      const advice = taken.has(type)
-        ? `Use paths: 'transitions' instead of '${test.paths}'`
-        : formatCoverageAdvice(test)
+      const omitsEvents = test.paths === 'shortest' || test.paths === 'simple'
+      const advice =
+        taken.has(type) && omitsEvents
+          ? `Use paths: 'transitions' instead of '${test.paths}'`
+          : formatCoverageAdvice(test)
       return {
         gap: createUntestedDiagnostic(`event ${type}`, `no path takes the event "${type}"`, advice),
         isAdjacent: true,
@@ -465,8 +555,13 @@ const joinsReachedStates = (
   { states }: ModelCoverage,
 ): boolean => [source, ...targets].every((node) => !states.unreached.includes(formatStatePath(node)))
 
-const formatCoverageAdvice = ({ paths }: ParsedModelTest): string =>
-  `Check the guards, ${paths === 'random' ? 'payloads, count and length' : 'payloads and bounds'}`
+function formatCoverageAdvice({ machine, paths, traversal }: ParsedModelTest): string {
+  const causes = ['guards']
+  if (hasTimers(machine)) causes.push('delays')
+  if (traversal.filterEvents) causes.push('filterEvents')
+  causes.push(paths === 'random' ? 'payloads, count and length' : 'payloads and bounds')
+  return `Check the ${causes.join(', ')}`
+}
 
 const createUntestedDiagnostic = (property: string, problem: string, advice: string): Diagnostic =>
   createDiagnostic({

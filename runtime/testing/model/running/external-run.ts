@@ -18,7 +18,7 @@ import { listSimulationFaults } from '#runtime/inspection/recording/simulation-f
 import { describeAssertion, isAuthoringError, RunEndedError } from '../../engine/errors.ts'
 import { describeFailedAssertion, NEVER_TRUE_REMARK } from '../../engine/evaluation/condition.ts'
 import { ConditionInterpreter } from '../../engine/evaluation/interpreter.ts'
-import { type Task, waitFor } from '../../engine/task.ts'
+import type { Task } from '../../engine/task.ts'
 import {
   createDiagnostic,
   createRunResult,
@@ -31,7 +31,6 @@ import {
 } from '../../engine/verdict.ts'
 import { describeTimeout } from '../../engine/waiting/eventually.ts'
 import type { ParsedModelTest } from '../options/test-options.ts'
-import { describeMissingTimerAction } from '../options/timer-names.ts'
 import { getLastStep, isTimerEvent, type PlannedPath } from '../paths/path.ts'
 import { StepLog } from '../steps/step-log.ts'
 import { findSimulation, listConditions, type PathOutcome, type PathRun, type StateCondition } from './path-run.ts'
@@ -51,7 +50,7 @@ export interface ModelClock {
 
 interface Invariant {
   readonly name: string
-  readonly attempt: () => Promise<Attempt>
+  readonly attempt: () => Task<Attempt>
   wasTrue: boolean
 }
 
@@ -99,7 +98,7 @@ export class ExternalRun implements PathRun {
     if (this.test.overlap) throw new UsageError(OVERLAP_NEEDS_CLUSTER)
     for (const [name, condition] of Object.entries(this.test.always)) {
       const interpreter = new ConditionInterpreter(this, 'always', name)
-      const attempt = () => interpreter.attemptAsync(() => condition(this.system))
+      const attempt = () => interpreter.attemptTask(() => condition(this.system))
       this.invariants.push({ name, attempt, wasTrue: false })
       this.conditions++
     }
@@ -108,7 +107,7 @@ export class ExternalRun implements PathRun {
   *verify(): Task {
     for (const invariant of this.invariants) {
       const { name, attempt, wasTrue } = invariant
-      const { value, error } = yield* waitFor(attempt())
+      const { value, error } = yield* attempt()
       const details = error === undefined ? [] : [describeFailedAssertion(error)]
       if (value === false)
         throw new RunEndedError('failed', { ...createInvariantDiagnostic(name, 'violated'), details })
@@ -121,9 +120,15 @@ export class ExternalRun implements PathRun {
   beginStep(path: PlannedPath): boolean {
     const { test } = this
     const step = getLastStep(path)
-    if (!isTimerEvent(step.event) || Object.hasOwn(test.events, step.event.type)) return true
+    if (!isTimerEvent(step.event) || test.advance !== undefined) return true
     const parameter = this.simulation === this.system ? 'simulation' : '{ simulation }'
-    throw new UsageError(describeMissingTimerAction(test.machine, step.event.type, this.simulation && parameter))
+    const advance = this.simulation
+      ? `(${parameter}, ms) => simulation.run(ms)`
+      : '(system, ms) => { /* let ms milliseconds pass */ }'
+    const removal = Object.hasOwn(test.events, step.event.type) ? ', in place of the actions for timers' : ''
+    throw new UsageError(
+      `the timer "${step.event.type}" cannot fire, because no time passes in a system without a cluster. Add this option beside setup${removal}:\n  advance: ${advance},`,
+    )
   }
 
   *awaitState(path: PlannedPath): Task<boolean> {
@@ -178,7 +183,7 @@ export class ExternalRun implements PathRun {
   }
 
   private *attempt({ key, evaluate }: StateCondition): Task<Attempt> {
-    return yield* waitFor(new ConditionInterpreter(this, 'eventually', key).attemptAsync(evaluate))
+    return yield* new ConditionInterpreter(this, 'eventually', key).attemptTask(evaluate)
   }
 
   private *requireNow(conditions: readonly StateCondition[]): Task {

@@ -42,7 +42,7 @@ export type PathFaultCoverage = Partial<Pick<FaultCoverage, 'singles' | 'pairs' 
 
 /** What a search has found on one path. */
 export interface PathSearchResult extends TestDiagnostics {
-  readonly coverage: PathFaultCoverage & Pick<Coverage, 'points'>
+  readonly coverage: PathFaultCoverage & Pick<Coverage, 'points' | 'randomFaults'>
   readonly results: readonly RunResult[]
   /** The shrunk runs that failed. */
   readonly failed: readonly PathOutcome[]
@@ -81,7 +81,8 @@ export function planModelPoints(
 export function sumPoints(searches: readonly PathSearchResult[], total: number): PointCoverage {
   const sum = (field: keyof PointCoverage): number =>
     searches.reduce((count, { coverage }) => count + (coverage.points?.[field] ?? 0), 0)
-  return { tried: sum('tried'), unfired: sum('unfired'), total }
+  const skipped = sum('skipped')
+  return { tried: sum('tried'), unfired: sum('unfired'), ...(skipped > 0 && { skipped }), total }
 }
 
 /** Maps the steps of a path to those of a shrunk path, by index. They are matched from the end, where the failure is. */
@@ -140,7 +141,7 @@ export class PathSearch {
     const { controllers, depth, budget, faultDuration, compareFinalState, ignoredFields } = test
     const play = (search: RunScenarioOptions) => runPath(test, path, { search }) as Task<SimulatedOutcome>
     if (test.systematic) {
-      const kinds = (faults === 'all' || faults === 'default' ? undefined : faults) as ExploreFaultsOptions['faults']
+      const kinds = faults as ExploreFaultsOptions['faults']
       const options = { controllers, depth, budget, faultDuration, compareFinalState, faults: kinds }
       const systemUnderTest = createClusterUnderTest(cluster, play, ignoredFields)
       this.strategy = createWriteFaultStrategy(
@@ -200,7 +201,7 @@ export function combineSearches(searches: readonly PathSearchResult[]): TestDiag
   // A path on which nothing has fired has no warning of its own, but has not met a random fault either.
   const hasMetRandomFault = searches.some(
     ({ results, warnings = [] }) =>
-      results.some(({ faults }) => faults.length > 0) && !warnings.some(({ id }) => id === 'no-fault-tested'),
+      results.some(({ faults }) => faults.length > 0) && !warnings.some(concernsUnfiredRandomFaults),
   )
   return {
     inconclusive: searches
@@ -208,9 +209,12 @@ export function combineSearches(searches: readonly PathSearchResult[]): TestDiag
       .filter((gap) => !hasFired || gap.property === UNTRIED_FAULTS || isOnEveryPath(gap)),
     warnings: searches
       .flatMap(({ warnings = [] }) => warnings)
-      .filter(({ id }) => id !== 'no-fault-tested' || !hasMetRandomFault),
+      .filter((warning) => !(hasMetRandomFault && concernsUnfiredRandomFaults(warning))),
   }
 }
+
+const concernsUnfiredRandomFaults = ({ id }: Diagnostic): boolean =>
+  id === 'no-fault-tested' || id === 'no-random-fault'
 
 /**
  * Sums the fault counts of the searched paths.

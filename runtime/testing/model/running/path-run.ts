@@ -32,6 +32,8 @@ export interface PathOutcome {
   readonly systemKind: 'simulated' | 'real-time' | 'untimed'
   /** The index of the last step after whose action the model's code has returned a promise, or else -1. */
   readonly lastAsyncIndex?: number
+  /** Whether any function of the model has returned a promise, including `setup` and `teardown`. */
+  readonly isAsync?: boolean
   readonly cluster?: Cluster
   /** A copy of the system's simulation from before `teardown`. */
   readonly simulation?: Simulation

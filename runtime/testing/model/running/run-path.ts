@@ -1,6 +1,8 @@
 /** The loop that runs a path of a model: in a test, under faults, while shrinking, and for the inspector. */
 
+import { isAssertionError } from '#actor-model/base/assertion'
 import { getErrorMessage } from '#actor-model/base/error-message'
+import { formatElapsedTime, toMilliseconds } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
 import { withCheckedMatches } from '#runtime/actor-system/handles/checked-matches'
 import type { Simulation } from '#runtime/actor-system/simulation/simulation'
@@ -9,16 +11,18 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import { KubectlError } from '#runtime/cluster/commands/kubectl-result'
 import { RealClusterError } from '#runtime/cluster/real-connection/connection'
 import { getRedactor } from '#runtime/inspection/redaction/cluster-redactor'
-import { isAuthoringError, RunAbandonedError, RunEndedError } from '../../engine/errors.ts'
+import { describeAssertion, isAuthoringError, RunAbandonedError, RunEndedError } from '../../engine/errors.ts'
 import { withoutSoftAssertions } from '../../engine/evaluation/vitest-expect.ts'
 import { type Awaitable, inspectTask, isPromiseLike, type Task, waitFor, wrapTask } from '../../engine/task.ts'
 import { createDiagnostic, type Diagnostic, type RunResult } from '../../engine/verdict.ts'
-import type { ParsedModelTest } from '../options/test-options.ts'
+import { ADVANCE_WITH_CLUSTER, type ParsedModelTest } from '../options/test-options.ts'
 import {
   formatStepEvent,
   formatStepState,
   getLastStep,
+  hasOverlap,
   isTimerEvent,
+  isWaitEvent,
   type PlannedPath,
   type PlannedStep,
 } from '../paths/path.ts'
@@ -26,7 +30,9 @@ import { explainIgnoredEvent } from '../planning/ignored-events.ts'
 import { assertAnswer, type ExpectedAnswer, findExpectedAnswer, hasAnswers } from '../steps/answers.ts'
 import { formatChangedContext, getChangedContext } from '../steps/changed-context.ts'
 import type { LoggedStep } from '../steps/step-log.ts'
-import { ExternalRun } from './external-run.ts'
+import { listStepTimes, type StepTime } from '../timers/model-clock.ts'
+import { ExternalRun, findRealClock } from './external-run.ts'
+import { listOverlapSites } from './overlap-faults.ts'
 import { findCluster, findSimulation, type PathOutcome, type PathRun, selectActive } from './path-run.ts'
 import { SimulatedRun, type SimulatedRunOptions } from './simulated-run.ts'
 import { withNewSystem } from './system-date.ts'
@@ -50,7 +56,8 @@ export interface PathOptions extends SimulatedRunOptions {
  * @throws {UsageError} When the test is invalid. Other mistakes, such as a ReferenceError, are thrown as they are.
  */
 export function* runPath(test: ParsedModelTest, path: PlannedPath, options: PathOptions = {}): Task<PathOutcome> {
-  const overlapDelayMs = yield* measureOverlapDelay(test, path)
+  const uninterrupted = yield* runWithoutInterruption(test, path, options)
+  const overlapDelayMs = measureOverlapDelay(uninterrupted)
   const { omission } = options
   let actedIndex = -1
   let lastAsyncIndex = -1
@@ -64,12 +71,16 @@ export function* runPath(test: ParsedModelTest, path: PlannedPath, options: Path
     throw new RunAbandonedError()
   }
   const onActionEnd = (): void => void actedIndex++
-  const outcome = yield* withNewSystem(test, (system) => {
+  const running = withNewSystem(test, (system) => {
     const steps = runSteps(test, system, path, { ...options, overlapDelayMs, onActionEnd })
     const task = inspectTask(withTeardown(test, system, steps, addTeardownError), notePromise)
     return omission === undefined ? task : wrapTask(task, withoutSoftAssertions)
   })
-  return { ...outcome, lastAsyncIndex }
+  let isAsync = false
+  const outcome = yield* inspectTask(running, (value) => void (isAsync ||= isPromiseLike(value)))
+  const result = { ...outcome, lastAsyncIndex, isAsync }
+  if (!options.listsSites || !hasOverlap(path)) return result
+  return { ...result, sites: listOverlapSites(path, outcome.sites ?? [], uninterrupted?.sites ?? []) }
 }
 
 function* runSteps(
@@ -80,12 +91,15 @@ function* runSteps(
 ): Task<PathOutcome> {
   const { overlapDelayMs, onActionEnd } = options
   const cluster = findCluster(system)
+  if (cluster !== undefined && test.advance !== undefined) throw new UsageError(ADVANCE_WITH_CLUSTER)
   const run: PathRun = cluster
     ? new SimulatedRun(test, system, cluster, path, options)
     : new ExternalRun(test, system, options.onStepProgress)
   const checksAnswers = hasAnswers(test.machine)
   let taken: PlannedPath = []
-  const steps = [...path]
+  // Shrinking may remove a wait without which a timer overtakes a later step. The run ends before that step.
+  const times = test.advance ? listStepTimes(test.machine, path) : []
+  const steps = test.advance ? path.slice(0, times.length) : [...path]
   for (const [i, step] of steps.entries()) {
     options.onStepProgress?.()
     taken = [...taken, step]
@@ -96,12 +110,18 @@ function* runSteps(
       const interruptedAfterMs = path[i + 1]?.overlap && overlapDelayMs
       const hasAction = i !== options.omission?.index
       const expected = checksAnswers ? findExpectedAnswer(test, taken) : undefined
-      yield* runStep(test, system, run, taken, { hasAction, expected, onActionEnd, interruptedAfterMs })
+      const time = times[i]
+      const previous = times[i - 1]
+      if (time && previous) yield* passTime(test, system, run, taken, time.atMs - previous.atMs)
+      const isTransient = time?.dueTimer !== undefined
+      yield* runStep(test, system, run, taken, { hasAction, expected, onActionEnd, interruptedAfterMs, isTransient })
       const logged = run.log.steps[i] as LoggedStep
       // After a refused command, the system is not in the state from which the later steps start.
       if (run.hasEnded || logged.status === 'refused') break
       const added = yield* waitFor(options.controller?.afterStep(taken, logged))
-      if (added !== undefined) steps.push(added)
+      if (added === undefined) continue
+      steps.push(added)
+      if (test.advance) times.push((times.at(-1) as StepTime).take(added))
     } catch (error) {
       run.end(error)
       break
@@ -185,12 +205,20 @@ function addTeardownError(outcome: PathOutcome, error: unknown): PathOutcome {
   return { ...outcome, error, result: { ...result, [isInconclusive ? 'inconclusive' : 'failures']: [diagnostic] } }
 }
 
-/** Returns how long the overlapping event of a path waits. "Halfway" needs a run that shows the whole time. */
-function* measureOverlapDelay(test: ParsedModelTest, path: PlannedPath): Task<number> {
+/** Runs the steps before a `halfway` event, if the path has one, to see the whole work of the step that it interrupts. */
+function* runWithoutInterruption(
+  test: ParsedModelTest,
+  path: PlannedPath,
+  { listsSites = false }: PathOptions,
+): Task<PathOutcome | undefined> {
   const index = path.findIndex(({ overlap }) => overlap === 'halfway')
-  if (index < 0) return 0
-  const { steps } = yield* runPath({ ...test, lookAhead: 0 }, path.slice(0, index))
-  const { actedAtMs = 0, reachedAtMs = 0 } = steps[index - 1] ?? {}
+  if (index < 0) return undefined
+  return yield* runPath({ ...test, lookAhead: 0 }, path.slice(0, index), { listsSites })
+}
+
+/** Returns how long the overlapping event of a path waits. */
+function measureOverlapDelay(uninterrupted: PathOutcome | undefined): number {
+  const { actedAtMs = 0, reachedAtMs = 0 } = uninterrupted?.steps.at(-1) ?? {}
   return Math.max(0, Math.floor((reachedAtMs - actedAtMs) / 2))
 }
 
@@ -201,6 +229,33 @@ interface StepOptions {
   readonly onActionEnd: () => void
   /** Set if the next event follows after this time, without waiting for the step's state. */
   readonly interruptedAfterMs: number | undefined
+  /** Whether a timer is due at the same instant, so that the system may have left the step's state already. */
+  readonly isTransient: boolean
+}
+
+/** Lets the time before the last step of `path` pass with `advance`. Until a timer is due, the old state must hold. */
+function* passTime(test: ParsedModelTest, system: unknown, run: PathRun, path: PlannedPath, ms: number): Task {
+  const { event } = getLastStep(path)
+  if (!isTimerEvent(event)) {
+    if (ms > 0) yield test.advance?.(system, ms)
+    return
+  }
+  const marginMs = toMilliseconds(test.timerTolerance ?? 0) + 1
+  // In real time, the check itself would outlast the margin.
+  const checksOldState = ms > marginMs && findRealClock(system) === undefined
+  if (!checksOldState) return void (yield test.advance?.(system, ms))
+  yield test.advance?.(system, ms - marginMs)
+  const before = path.slice(0, -1)
+  try {
+    yield* checkState(test, system, run, before)
+  } catch (error) {
+    if (isAuthoringError(error)) throw error
+    const diagnostic = error instanceof RunEndedError ? error.diagnostic : describeAssertion(error)
+    const state = formatStepState(getLastStep(before))
+    const message = `the state "${state}" ended early, at least ${formatElapsedTime(marginMs)} before its timer was due: ${diagnostic.message}`
+    throw new RunEndedError('failed', { ...diagnostic, message })
+  }
+  yield test.advance?.(system, marginMs)
 }
 
 /** Runs the last step of `path`: its action and answer, the conditions of its state, and then its assertions. */
@@ -214,7 +269,8 @@ function* runStep(test: ParsedModelTest, system: unknown, run: PathRun, path: Pl
     if (options.hasAction) answer = yield test.events[step.event.type]?.(system, step.event, state)
   } catch (error) {
     if (step.overlap !== undefined && isRefusal(error)) return run.log.complete('refused')
-    throw error
+    const mayThrow = step.isIgnored && run instanceof ExternalRun
+    if (!mayThrow || !isRejection(error)) throw error
   }
   if (run.hasEnded) return
   run.log.noteActionEnd()
@@ -226,16 +282,27 @@ function* runStep(test: ParsedModelTest, system: unknown, run: PathRun, path: Pl
     run.skipState(options.interruptedAfterMs)
     return run.log.complete('overlapped')
   }
-  if (!(yield* run.awaitState(path))) return run.log.complete('missed')
+  if (!options.isTransient && !(yield* checkState(test, system, run, path))) return run.log.complete('missed')
+  yield* run.verify()
+  if (!run.hasEnded) run.log.complete('passed')
+}
+
+/** Checks the conditions and then the assertions of the state in which `path` ends. Returns false if it was missed. */
+function* checkState(test: ParsedModelTest, system: unknown, run: PathRun, path: PlannedPath): Task<boolean> {
+  if (!(yield* run.awaitState(path))) return false
+  const state = withCheckedMatches(getLastStep(path).state)
   for (const [key, assertion] of selectActive(test.assertions, state)) {
     if ((yield* run.assert(() => assertion(system, state))) === false)
       throw new UsageError(
         `assertions: "${key}" returned false, but an assertion fails by throwing. A condition belongs in "states".`,
       )
   }
-  yield* run.verify()
-  if (!run.hasEnded) run.log.complete('passed')
+  return true
 }
+
+/** Whether an exception may be the system's way to reject an event, as opposed to a bug or a failed check. */
+const isRejection = (error: unknown): boolean =>
+  !(error instanceof TypeError || error instanceof RunEndedError || isAssertionError(error) || isAuthoringError(error))
 
 /** A command that was accepted, and has then waited in vain, shows a failure of the system. */
 const isRefusal = (error: unknown): boolean =>
@@ -244,7 +311,7 @@ const isRefusal = (error: unknown): boolean =>
 function formatStep(step: PlannedStep, index: number, path: PlannedPath): string {
   const line = `  ${index}. ${index === 0 ? 'setup' : formatStepEvent(step)}: ${formatStepState(step)}`
   if (path[index + 1]?.overlap) return `${line} (not awaited)`
-  return step.isIgnored ? `${line} (unchanged: ${explainIgnoredEvent(step)})` : line
+  return step.isIgnored && !isWaitEvent(step.event) ? `${line} (unchanged: ${explainIgnoredEvent(step)})` : line
 }
 
 /** One step of a failing path, as redacted JSON data. */

@@ -16,7 +16,7 @@ import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { RunEndedError } from '../../engine/errors.ts'
 import { isDeepEqual } from '../../engine/script/assertions.ts'
 import type { ParsedModelTest } from '../options/test-options.ts'
-import { getLastStep, type PlannedPath } from '../paths/path.ts'
+import { getLastStep, isTimerEvent, type PlannedPath, type PlannedStep } from '../paths/path.ts'
 import { formatData } from './changed-context.ts'
 import { computeAnswers, hasAnswer, listStepTransitions } from './step-claims.ts'
 
@@ -70,6 +70,9 @@ function resemblesAnswer(key: string): boolean {
   return distance(name, 'answer') <= (hasSameLetters ? 2 : 1)
 }
 
+/** Walks take the same steps many times. */
+const transitionsByStep = /* @__PURE__ */ new WeakMap<PlannedStep, readonly AnyTransitionDefinition[]>()
+
 /**
  * Returns the answer of the last step of `path`, or undefined if the model gives none.
  *
@@ -82,9 +85,15 @@ export function findExpectedAnswer(test: ParsedModelTest, path: PlannedPath): Ex
   if (from === undefined || step.overlap !== undefined) return undefined
 
   const { event } = step
-  const values = computeAnswers(listStepTransitions(test.machine, from, step), from.state, event)
+  const transitions = transitionsByStep.get(step) ?? listStepTransitions(test.machine, from, step)
+  transitionsByStep.set(step, transitions)
+  const values = computeAnswers(transitions, from.state, event)
   if (values.length === 0) return undefined
 
+  if (test.advance !== undefined && isTimerEvent(event))
+    throw new UsageError(
+      `the timer "${event.type}" has an answer, which "advance" cannot return; remove its meta.answer`,
+    )
   if (!Object.hasOwn(test.events, event.type))
     throw new UsageError(`events: add an action for "${event.type}", which returns the answer of its transition`)
   if (values.some((value) => !isDeepEqual(value, values[0])))

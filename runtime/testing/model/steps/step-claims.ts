@@ -65,6 +65,7 @@ export function listStepTransitions(
   from: PlannedStep,
   step: PlannedStep,
 ): readonly AnyTransitionDefinition[] {
+  if (step.isIgnored) return []
   const { $delivery: delivery, ...event } = step.event as ModelEvent
   const { transitions } = stepMachine(machine, startMachine(machine, undefined, from.state), { event, delivery })
   return transitions as readonly AnyTransitionDefinition[]

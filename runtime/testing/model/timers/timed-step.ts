@@ -49,6 +49,22 @@ export const hasTimers = (machine: AnyStateMachine): boolean =>
   listStateNodes(machine).some(({ after }) => after.length > 0)
 
 /**
+ * Advances time until half of the delay has passed for the timer that may fire first.
+ *
+ * @returns That timer, or undefined if the earlier steps have already taken that long.
+ */
+export function awaitMidTimer({ cluster }: TestRun, state: TimerState | undefined): Timer | undefined {
+  const pending = (state?.timers ?? []).filter((timer) => !isAfterUpperBound(timer, cluster.now))
+  const [first] = pending.sort((a, b) => getLowerBoundMs(a) - getLowerBoundMs(b))
+  if (first === undefined) return undefined
+  const atMs = Math.min(first.earliestStartMs + first.delayMs / 2, getLowerBoundMs(first))
+  const waitMs = Math.floor(atMs - cluster.now)
+  if (waitMs <= 0) return undefined
+  cluster.run(waitMs)
+  return first
+}
+
+/**
  * One step of a model that has timers. Call `begin`, run the event's action, and then call `awaitState`. This class
  * follows the timers and watches the conditions. `BoundedStep` and `DisturbedStep` decide what the times mean.
  */
@@ -66,6 +82,7 @@ export abstract class TimedStep {
   /** The conditions of the state that the step enters. */
   protected readonly targets: readonly ConditionWatch[]
   private readonly cleanups: (() => void)[] = []
+  private hasActionEnded = false
 
   /** @param previous Undefined for the first step, whose action is the setup. */
   constructor(
@@ -113,12 +130,38 @@ export abstract class TimedStep {
   }
 
   /**
+   * Makes the step overrun `timer` unless its state is reached before that timer may fire. A slow event that is sent
+   * late may lose the race against the timer in a correct system, even if the model says that it restarts the timer.
+   */
+  requireStateBefore(timer: Timer): void {
+    const verify = (): void => {
+      const isReached = this.hasActionEnded && this.targets.every(({ reachedAtMs }) => reachedAtMs !== undefined)
+      if (!isReached && this.run.cluster.clock.now > getLowerBoundMs(timer)) throw createOverrunError(timer)
+    }
+    this.cleanups.push(this.run.verifyContinuously(verify))
+  }
+
+  /**
+   * The order of a path's timers was planned without knowing when its events are sent. A late event can change it.
+   *
+   * @throws {RunEndedError} When another timer may fire before the one for which this step waits.
+   */
+  requireDueFirst(): void {
+    const { due } = this
+    if (due === undefined) return
+    const pending = this.previous?.timers.filter((timer) => !isAfterUpperBound(timer, this.startMs))
+    const rival = pending?.find((timer) => timer !== due && getLowerBoundMs(timer) <= getUpperBoundMs(due))
+    if (rival !== undefined) throw createOverrunError(rival)
+  }
+
+  /**
    * Advances time until the conditions of the step's state have held, and judges when that happened.
    *
    * @throws {RunEndedError} When a condition or a bound does not hold, or the step overruns a timer.
    */
   awaitState(): TimerState {
     const { due, node } = this
+    this.hasActionEnded = true
     const timers = this.listPendingTimers()
     if (due !== undefined) this.awaitLowerBound(due)
     else if (timers.length > 0) this.watch(this.targets)

@@ -104,7 +104,8 @@ export function warnOfUnusedAcceptedFindings(
   const lists = searches.map(({ coverage }) => coverage.accepted)
   // An interrupted search has not counted its matches.
   if (lists.includes(undefined)) return []
-  const isNarrowed = (options.faults ?? options.controllers) !== undefined || options.compareFinalState === false
+  const isNarrowed =
+    Array.isArray(options.faults) || options.controllers !== undefined || options.compareFinalState === false
   const isWhole = !isNarrowed && searches.every(({ ok, coverage }) => ok && coverage.exhausted)
   const why = isWhole
     ? 'The problem that the entry accepts did not occur. If the entry stays, it will hide that problem when it returns.'

@@ -5,7 +5,9 @@
 
 import type { Address } from '#actor-model/contract'
 import { listSpawnedActors } from '#runtime/actor-system/handles/spawned'
+import type { RequestFilter } from '#runtime/faults/definition'
 import { type Fault, getTrigger, type RequestTrigger } from '#runtime/faults/kinds'
+import { CALL_FAILURE_CODE } from '#runtime/faults/program-calls'
 import { nameInvocation } from './invocations.ts'
 import { isApiWrite, type TimerFiring, type Write, type WriteObserver } from './writes.ts'
 
@@ -13,6 +15,8 @@ import { isApiWrite, type TimerFiring, type Write, type WriteObserver } from './
 const DISCONNECTION_MS = 60_000
 /** Enough for another replica to act between a read and the write that depends on it. */
 const WRITE_DELAY_MS = 1_000
+/** No failure outlasts a timer that is further away, which is more likely a schedule than a timeout. */
+const MAX_TIMEOUT_MS = 3_600_000
 
 export function createTimerCrash({ process, name, nth }: TimerFiring): Fault {
   return { kind: 'crash', process, start: { actor: process, timer: name, nth } }
@@ -24,6 +28,31 @@ export function createWriteDelay(start: RequestTrigger): Fault {
 
 export function createDisconnection({ process }: Write, start: RequestTrigger): Fault {
   return { kind: 'disconnect', process, duration: DISCONNECTION_MS, start }
+}
+
+/**
+ * Returns a fault that fails a call until the actor's longest pending timer has fired, so that the branch for giving up
+ * runs. Returns nothing if no timer is due within an hour.
+ *
+ * @param call Selects the call and its retries. Other calls must succeed, or the branch could do no harm.
+ */
+export function listFailuresUntilTimeout(
+  { remainingDelaysMs = [] }: Write,
+  call: RequestFilter,
+  start: RequestTrigger,
+): Fault[] {
+  const delaysMs = remainingDelaysMs.filter((delayMs) => delayMs <= MAX_TIMEOUT_MS)
+  if (delaysMs.length === 0) return []
+  // The extra second keeps a retry that is due together with the timer from succeeding.
+  const seconds = Math.ceil(Math.max(...delaysMs) / 1_000) + 1
+  return [{ kind: 'fail-request', ...call, status: CALL_FAILURE_CODE, duration: seconds * 1_000, start }]
+}
+
+/** Whether a fault comes from `listFailuresUntilTimeout`. Other failures have a count, or affect all kinds of call. */
+export function isFailureUntilTimeout(fault: Fault): boolean {
+  if (fault.kind !== 'fail-request') return false
+  const selectsCall = fault.verb !== undefined || fault.call !== undefined
+  return selectsCall && fault.times === undefined
 }
 
 /** Lists the times of an actor's requests. */
@@ -42,6 +71,8 @@ export function noticesDisconnection(observer: WriteObserver, write: Write, star
  * many sites, so the budget often ends after a few rounds. The comments name the mistake that each fault exposes.
  */
 export function rankActorFault(observer: WriteObserver, write: Write, fault: Fault): number {
+  // The branch for giving up goes on as if the call had succeeded. No other fault may reach that branch.
+  if (isFailureUntilTimeout(fault)) return 0
   const startsAfterCall = getTrigger(fault)?.delay !== undefined
   if (!observer.writes.includes(write)) {
     // A failed read is taken for a missing object. Other faults at a read mostly repeat those at the writes around it.

@@ -2,11 +2,14 @@
  * Checks the `concurrent-write` fault, which sends the test script's next write while a controller is still working.
  * The final state is compared with that of a run that sends the write after the controllers have finished. The rest of
  * the script is skipped, because it assumes the original order.
+ *
+ * A run whose early write has changed nothing is skipped. Such a write is an answer that came before its question, as
+ * when it removes a field that the controller has yet to set.
  */
 
 import type { ApiObject } from '#protocol/objects'
 import { type Fault, getTrigger } from '#runtime/faults/kinds'
-import { RACING_CLIENT, sendAction } from '#runtime/faults/kinds/races'
+import { findStoredVersion, RACING_CLIENT, sendAction } from '#runtime/faults/kinds/races'
 import type { TestRun } from '../../engine/run.ts'
 import type { Task } from '../../engine/task.ts'
 import { requireFinalState } from '../final-state.ts'
@@ -52,6 +55,7 @@ export function* createConcurrentWriteOracle(
       cluster.run(RECOVERY_MS)
       if (!hasInjectedWriteSucceeded(observer))
         return reportUncomparedState(run, 'the API server rejected the concurrent write')
+      if (hasIneffectiveWrite(observer)) return
       if (effect === undefined)
         return reportUncomparedState(run, 'the run with the sequential write gave no final state to compare with')
       const readState = () => reference.getExpectedStates().read(cluster)
@@ -98,6 +102,17 @@ function replaceScript(run: TestRun, isDue: () => boolean, rest: () => void): vo
 
 const hasInjectedWriteSucceeded = ({ scriptWrites }: WriteObserver): boolean =>
   scriptWrites.some((write) => write.client === RACING_CLIENT && hasSucceeded(write))
+
+/** Whether the API server has accepted the injected write, and has left its object at the same resourceVersion. */
+export function hasIneffectiveWrite({ cluster, scriptWrites }: WriteObserver): boolean {
+  const write = scriptWrites.find(({ client }) => client === RACING_CLIENT)
+  if (write === undefined || !hasSucceeded(write)) return false
+  // The response to a deletion may show the object as it was before.
+  if (write.request.verb === 'delete') return false
+  const before = findStoredVersion(cluster, write.store, write.request)
+  if (before === undefined) return false
+  return write.response?.object?.metadata?.resourceVersion === String(before.version.modRevision)
+}
 
 /**
  * Compares the concurrent run with the sequential run. Controllers may validly skip work after a concurrent write, so

@@ -11,6 +11,7 @@
  * Start with `summarizeSearch`. `formatFaultCoverage` prints its `coverage`.
  */
 
+import { groupBy } from '#actor-model/base/collections'
 import { rejectArgumentsBeyondIndex } from '#actor-model/options/arguments'
 import { parseOptions } from '#actor-model/options/parse'
 import { openObject } from '#actor-model/options/schema'
@@ -62,7 +63,7 @@ export interface FaultCoverage extends Coverage {
   readonly pairs: FaultCount | undefined
   /** Whether every single fault and pair counted above was run. */
   readonly exhausted: boolean
-  /** The kinds of object whose final state was compared in every run. */
+  /** The kinds of object whose final state was compared, except in runs that made a spawned machine give up on a call. */
   readonly comparedKinds: readonly string[]
   /**
    * The object names and fields that differ between runs even without faults. Their values were not compared. This list
@@ -142,7 +143,7 @@ export function summarizeSearch(
       kind === undefined || (fault !== undefined && getSystematicKind(fault) === kind)
     // A run has tested its faults only if all have fired, and its final state could be judged.
     const fired = withFaults(depth).filter(
-      (each) => each.result.faults.length === depth && !isFinalStateUncompared(each),
+      (each) => each.result.faults.length === depth && !isFinalStateUncompared(each) && !each.result.skipReason,
     )
     return {
       run: fired.filter(({ result }) => matches(result.faults.at(-1))).length,
@@ -239,8 +240,11 @@ const countAcceptedRuns = (entries: readonly AcceptedFinding[], results: readonl
 
 function describeUncoveredRuns(results: readonly WriteResult[]): readonly string[] {
   const fired = results.filter((each) => each.result.faults.length >= countFaults(each))
+  const skipReasons = fired.flatMap(({ result }) => result.skipReason ?? [])
+  const bySkipReason = groupBy(skipReasons.sort(), (reason) => reason)
   const counts = {
     'in which a fault did not fire': results.length - fired.length,
+    ...Object.fromEntries(bySkipReason.map((group) => [`in which ${group[0]}`, group.length])),
     'that could not be judged': fired.filter(isFinalStateUncompared).length,
   }
   const accepted = results.filter((each) => countFaults(each) > 0 && each.found?.accepted?.length).length

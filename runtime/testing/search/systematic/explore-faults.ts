@@ -49,8 +49,9 @@ export interface ExploreFaultsOptions
    * The kinds of fault to inject. The default is every kind that applies to the test. `downtime` applies to your own
    * controllers, `delay-response` to Node.js programs, and `fail-request` to both. `delay-request` and `disconnect`
    * apply to machines from `cluster.spawn`. `concurrent-write` needs the option `compareFinalState`.
+   * `'default'` and `'all'` both name the default.
    */
-  readonly faults?: readonly SystematicFaultKind[] | undefined
+  readonly faults?: readonly SystematicFaultKind[] | 'default' | 'all' | undefined
   /** The maximum number of faults in one run: 1, or 2 to try pairs after the single faults. Default 2. */
   readonly depth?: number | undefined
   /**
@@ -80,16 +81,21 @@ export interface ExploreFaultsOptions
 
 const DEFAULT_MAX_RUNS = { singles: 1_000, withPairs: 500 }
 
+const kindsSchema = v.pipe(
+  listOf(v.picklist(SYSTEMATIC_FAULT_KINDS)),
+  v.minLength(1, 'must not be empty'),
+  v.transform((kinds) => [...new Set(kinds)]),
+)
+/** Which kinds apply is known only once the test has run, so the name of the set becomes undefined. */
+const everyKindSchema = v.pipe(
+  v.picklist(['default', 'all']),
+  v.transform(() => undefined),
+)
+
 export const exploreFaultsEntries = {
   ...v.omit(v.object(checkScenarioEntries), ['every', 'until']).entries,
   controllers: v.optional(v.pipe(listOf(nameSchema), v.minLength(1, 'must not be empty'))),
-  faults: v.optional(
-    v.pipe(
-      listOf(v.picklist(SYSTEMATIC_FAULT_KINDS)),
-      v.minLength(1, 'must not be empty'),
-      v.transform((kinds) => [...new Set(kinds)]),
-    ),
-  ),
+  faults: v.optional(v.lazy((input) => (input === 'default' || input === 'all' ? everyKindSchema : kindsSchema))),
   depth: v.optional(v.picklist([1, 2]), 2),
   budget: v.optional(wholeNumberSchema(1)),
   accepted: v.optional(acceptedFindingsSchema),

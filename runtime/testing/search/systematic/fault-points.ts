@@ -38,6 +38,7 @@ import {
   createDisconnection,
   createTimerCrash,
   createWriteDelay,
+  listFailuresUntilTimeout,
   listRequestTimes,
   noticesDisconnection,
   rankActorFault,
@@ -141,6 +142,8 @@ export interface FaultSite extends Omit<CallClass, 'site'> {
   readonly faults: readonly Fault[]
   /** Only a site of a spawned actor has this: for each fault, the round in which it is tried, counted from 0. */
   readonly ranks?: readonly number[]
+  /** Whether the site belongs to a model's path with overlapping events. */
+  readonly isOfOverlap?: boolean
 }
 
 /** Lists the sites of the calls, of the responses and of the timers, and then the writes of the script that get a downtime. */
@@ -265,7 +268,11 @@ function isLastWriteBeforeWait({ observer: { writes }, write }: Occurrence): boo
 /** @param includesLaterFaults False if another site has the faults that start once this call has been answered. */
 function listFaultsAtActorCall(point: Occurrence, includesLaterFaults: boolean): Fault[] {
   const { write, start } = point
-  const faults = [...listFaultsAtCall(point), ...listDisconnections(point, includesLaterFaults)]
+  const faults = [
+    ...listFaultsAtCall(point),
+    ...listFailuresUntilTimeout(write, toSenderFilter(write.request), start),
+    ...listDisconnections(point, includesLaterFaults),
+  ]
   if (!classifyRequest(write.request).isRead) faults.push(createWriteDelay(start))
   return faults.filter((fault) => includesLaterFaults || getTrigger(fault)?.delay === undefined)
 }
@@ -287,7 +294,13 @@ function classifyRequest(request: ServedRequest): CallClass {
 
 /** Leaves out the object's name, which may differ once shrinking has changed a model's path. */
 function toSiteFilter(request: ServedRequest): RequestFilter {
-  const { name, ...filter } = toRequestFilter(request)
+  const { name, ...filter } = toSenderFilter(request)
+  return filter
+}
+
+/** Selects a request and its retries, but not the same request of another user. */
+function toSenderFilter(request: ServedRequest): RequestFilter {
+  const filter = toRequestFilter(request)
   return isExternalRequest(request) ? filter : { ...filter, user: toUserFilter(request.user) }
 }
 
@@ -366,7 +379,10 @@ function listRequestFailures({ write, start }: Occurrence): readonly Fault[] {
   if (target !== undefined)
     return [{ kind: 'fail-request', status: CALL_FAILURE_CODE, ...toSingleRequestFaultFields(start) }]
   const { count, withinMs } = FAILED_RETRIES
-  return [{ kind: 'fail-request', ...start.request, identical: true, times: 1 + count, duration: withinMs, start }]
+  return [
+    { kind: 'fail-request', ...start.request, identical: true, times: 1 + count, duration: withinMs, start },
+    ...listFailuresUntilTimeout(write, toSenderFilter(request), start),
+  ]
 }
 
 /**

@@ -7,9 +7,11 @@
 import { type Fault, getTimerTrigger, getTrigger } from '#runtime/faults/kinds'
 import type { TestRun } from '../../engine/run.ts'
 import type { Task } from '../../engine/task.ts'
+import { skipRun } from '../../engine/verdict.ts'
 import { requireFinalState } from '../final-state.ts'
 import { hasPassed } from '../search.ts'
-import { createConcurrentWriteOracle } from './concurrent-write.ts'
+import { isFailureUntilTimeout } from './actor-faults.ts'
+import { createConcurrentWriteOracle, hasIneffectiveWrite } from './concurrent-write.ts'
 import type { WriteFindings } from './coverage.ts'
 import { diffFinalState } from './expected-states.ts'
 import { findExtraWrites } from './extra-writes.ts'
@@ -32,12 +34,14 @@ export function* runWithFaults<R extends SystemRun>(
 ): Task<ObservedRun<R> & { readonly found: WriteFindings }> {
   const { options, transientConditions } = reference
   const concurrentWrite = faults.find((fault) => fault.kind === 'concurrent-write')
+  // An actor that gives up rightly ends in another state, so only the test's own checks can judge it.
+  const mayGiveUp = faults.some(isFailureUntilTimeout)
   const finished = yield* observeRun(reference, faults, {
     before: concurrentWrite && (yield* createConcurrentWriteOracle(reference, concurrentWrite)),
     after(run, observer) {
       const scriptEndMs = run.cluster.now
       awaitRecovery(reference, run)
-      if (options.compareFinalState && reference.hasFinalState) {
+      if (options.compareFinalState && reference.hasFinalState && !mayGiveUp) {
         // The reference run counts from the end of its script too. A later requeue would look like a difference.
         awaitRequeues(run, scriptEndMs)
         compareWithReference(reference, run, observer)
@@ -55,7 +59,9 @@ export function* runWithFaults<R extends SystemRun>(
   const first = fired && { fault: fired.fault, atMs: firstFaultAtMs }
   const points = { kinds: options.faults, durationMs: options.faultDuration, first }
   const nextFaults = canAddFault ? listFaults(finished.observer, points) : []
-  return { ...finished, found: { nextFaults, firstFaultAtMs } }
+  const isSkipped = hasPassed(finished) && hasIneffectiveWrite(finished.observer)
+  const result = isSkipped ? skipRun(finished.result, 'the concurrent write changed nothing') : finished.result
+  return { ...finished, result, found: { nextFaults, firstFaultAtMs } }
 }
 
 /** Advances time to `RECOVERY_MS` after the last fault, since the test itself may not have waited that long. */

@@ -4,10 +4,8 @@ import type { AnyMachineSnapshot } from 'xstate'
 import type { Address } from '#actor-model/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { type ActorIdentity, findXStateSnapshot, isXStateSnapshot } from '#runtime/actor-system/engines/xstate/snapshot'
+import { ANONYMOUS_MACHINE } from '#runtime/actor-system/observation/taken-transitions'
 import { getActiveStates } from '#runtime/actor-system/statechart/xstate-internals'
-
-/** XState's ID for a machine that has none. */
-const ANONYMOUS_MACHINE = '(machine)'
 
 /**
  * Names the chain of invocations from a spawned actor down to `address`. The name has no host and no ID that is chosen at

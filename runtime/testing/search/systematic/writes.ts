@@ -32,7 +32,7 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import { getRole } from '#runtime/cluster-state/names/component-name'
 import { findLatestEtcdStore } from '#runtime/cluster-state/queries/objects'
 import { listCurrentEtcdMembers } from '#runtime/cluster-state/topology/control-planes'
-import { findTimerName } from '#runtime/faults/actor-timers'
+import { findTimerName, listRemainingDelays } from '#runtime/faults/actor-timers'
 import { getTrigger } from '#runtime/faults/kinds'
 import { chooseApiServerToFreeze } from '#runtime/faults/kinds/caches'
 import { listWatchedResources } from '#runtime/faults/kinds/clients'
@@ -82,6 +82,8 @@ export interface ObservedWrite<Request extends ServedRequest = ServedRequest> {
   needsWebhook?: boolean
   /** For a write of the script, the spawned actors that were running. */
   runningActors?: readonly Address[]
+  /** For a write of the script, the contents of etcd before it. */
+  store?: Write['store']
 }
 
 /** A write by a controller under test. */
@@ -97,6 +99,8 @@ export interface Write extends ObservedWrite, RequestSender {
   readonly descendants?: readonly Address[]
   /** If the sender is a spawned actor, the place in its statechart that has made the call. */
   readonly invocation?: string
+  /** If the sender is a spawned actor, the milliseconds until each pending timer of it and its descendants fires. */
+  readonly remainingDelaysMs?: readonly number[]
   readonly store: ReturnType<typeof findLatestEtcdStore>
 }
 
@@ -285,7 +289,13 @@ export class WriteObserver {
     const isScriptWrite = sender === undefined && write.request.user.name === ADMIN_USER.name
     if (!isScriptWrite) return
     write.runningActors = listSpawnedActors(this.cluster.system, 'active')
+    write.store = this.findStore()
     this.scriptWrites.push(write)
+  }
+
+  private findStore(): Write['store'] {
+    const { system, options } = this.cluster
+    return findLatestEtcdStore(system, listCurrentEtcdMembers(system, options))
   }
 
   private recordInformerChange({ to, event, at }: TraceRecord, { process, after }: ActorStepSnapshots): void {
@@ -363,18 +373,21 @@ export class WriteObserver {
   /** Adds what the faults at this request need to know of the present moment, which is gone when the run has ended. */
   private addContext<W extends ObservedWrite & RequestSender>(observed: W): W & Write {
     const { cluster, operatorUser: user } = this
-    const { system, options } = cluster
+    const { system } = cluster
     const isOperator = user !== undefined && 'userAgent' in observed.request
+    const isOfActor = isSpawnedActor(system, observed.process)
+    const descendants = isOfActor ? listActorSubtree(system.internals, observed.process) : []
     return {
       ...observed,
       apiserver: isOperator || observed.target ? undefined : chooseApiServerToFreeze(cluster, observed.process),
       operator: isOperator ? { user, watchedResources: [...new Set(listWatchedResources(system, user))] } : undefined,
-      ...(isSpawnedActor(system, observed.process) && {
-        descendants: listActorSubtree(system.internals, observed.process),
+      ...(isOfActor && {
+        descendants,
         invocation: nameInvocation(system, observed.client),
+        remainingDelaysMs: descendants.flatMap((address) => listRemainingDelays(system, address)),
       }),
       scriptPosition: this.scriptWrites.length,
-      store: findLatestEtcdStore(system, listCurrentEtcdMembers(system, options)),
+      store: this.findStore(),
     }
   }
 

@@ -133,7 +133,7 @@ test('each model is one outcome, with its coverage', async () => {
   const { code, out } = await runTests(text, '--junit', junit)
   expect(code).toBe(2)
   expect(out.match(/^(PASS|INCONCLUSIVE) +door( \(\d\))?/gm)).toEqual(['PASS  door', 'INCONCLUSIVE  door (2)'])
-  expect(out).toMatch(/2 paths, 2\/3 states, 1\/1 transitions\n +Not reached: +lost/)
+  expect(out).toMatch(/2 paths, 2\/3 states, 1\/1 transitions\n +Walks: +skipped.*promise.*\n +Not reached: +lost/)
   expect(readFileSync(junit, 'utf8')).toContain('door (2)')
 })
 
@@ -162,7 +162,7 @@ test.each([
   ['testModel(door)', ['--settles'], '--settles does not apply'],
   ['testModel(door)', ['--systematic', '--budget=1m'], '--budget as a duration'],
   ['testModel(door)', ['--faults=none', '--seeds=2'], '--seeds does not apply'],
-  ['testModel(door)', ['--seed=2'], 'seed needs'],
+  ["testModel({ ...door, paths: 'transitions' })", ['--seed=2'], 'seed needs'],
   ['testModel(door)', ['--seeds=2'], 'must return a simulated cluster'],
 ])('invalid input is rejected (%#)', async (text, flags, message) => {
   expect(await runTests(VITEST + text, ...flags)).toMatchObject({ code: 2, err: expect.stringContaining(message) })

@@ -32,7 +32,7 @@ test('coverage names what was not reached, and counts transient states', () => {
   unlock(door, recorder)
   expect(recorder.coverage).toEqual({
     states: { reached: 4, total: 5, unreached: ['jammed'] },
-    transitions: { reached: 2, total: 3, unreached: ['checking: always #1 → jammed'] },
+    transitions: { reached: 2, total: 3, unreached: ['checking: always [else] → jammed'] },
     overlay: { coveredStates: ['closed', 'checking', 'checking.turning', 'open'], coveredTransitions: [0, 1] },
   })
 })

@@ -37,6 +37,8 @@ const createTest = (limit = Infinity): ModelTest<typeof machine, { balance: numb
   machine,
   paths: 'random',
   count: 30,
+  length: 10,
+  sendIgnoredEvents: false,
   payloads: { deposit: amounts, withdraw: amounts },
   setup: () => ({ balance: 0 }),
   events: {
@@ -52,8 +54,8 @@ describe('walks', () => {
   it('cover an infinite model', async () => {
     expect(await runModel(createTest())).toMatchObject({
       status: 'passed',
-      warnings: [{ id: 'refused-events' }],
-      coverage: { paths: 30, runs: 30, transitions: { reached: 4 } },
+      warnings: [],
+      coverage: { paths: 30, walks: 30, runs: 30, transitions: { reached: 4 } },
     })
   })
 
@@ -105,10 +107,7 @@ describe('walks', () => {
     expect(await runModel({ ...createTest(), length: 1 })).toMatchObject({
       status: 'inconclusive',
       inconclusive: [{ property: 'event withdraw' }, { property: 'event thaw' }],
-      warnings: [
-        { details: withAdvice(expect.stringContaining('withdraw'), expect.stringContaining('thaw')) },
-        { id: 'refused-events' },
-      ],
+      warnings: [{ details: withAdvice(expect.stringContaining('withdraw'), expect.stringContaining('thaw')) }],
     })
   })
 
@@ -122,10 +121,13 @@ describe('walks', () => {
     expect(failures[0]?.steps[0]).toEqual({ event: 'setup', state: 'open', context: { balance: 0 } })
   })
 
-  it('are one test case', () => {
+  it('are one test case, besides that of the walks in memory', () => {
     const names: string[] = []
     testModel({ ...createTest(), test: (name) => names.push(name) })
-    expect(names).toEqual(['account: 30 random paths (seed 1) cover 2/2 states, 4/4 transitions'])
+    expect(names).toEqual([
+      'account: 30 random walks',
+      'account: 30 random paths (seed 1) cover 2/2 states, 4/4 transitions',
+    ])
   })
 
   it('can be followed again from their keys, with payloads that JSON cannot express', () => {

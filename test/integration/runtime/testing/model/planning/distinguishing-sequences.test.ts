@@ -140,7 +140,15 @@ function createModel(machine: AnyStateMachine, isBroken = (_tag: Tag, _type: str
     return typeof tag.answer === 'function' ? tag.answer({ context, event }) : tag.answer
   }
   const events = Object.fromEntries(machine.events.map((type: string) => [type, send]))
-  return { machine, setup, events, ...('put' in events && { payloads: { put: [{ item: 'a' }, { item: 'b' }] } }) }
+  // Random walks would find what the planned sequences must find alone.
+  const paths = 'transitions' as const
+  return {
+    machine,
+    setup,
+    events,
+    paths,
+    ...('put' in events && { payloads: { put: [{ item: 'a' }, { item: 'b' }] } }),
+  }
 }
 
 test.for<[keyof typeof MACHINES, object]>([

@@ -3,6 +3,7 @@ import { type AnyStateMachine, createMachine, setup } from 'xstate'
 import { createSimulation } from '#runtime/actor-system/simulation/simulation'
 import { type ModelTest, runModel } from '#runtime/public-api/testing'
 import { expandTimerNames } from '#runtime/testing/model/options/timer-names'
+import { planModelTest } from '#runtime/testing/model/planning/test-plan'
 
 const breaker = setup({ types: { events: {} as { type: 'trip' } }, delays: { cooldown: 5_000 } }).createMachine({
   id: 'breaker',
@@ -46,10 +47,9 @@ test('a short name serves every timer with that delay, unless the event type has
   expect(expand(twins, { [first]: 'own', 'after 5': 'short' }).events).toEqual({ [first]: 'own', [second]: 'short' })
 })
 
-test('a shared action leaves no gap if one of its timers never fires', async () => {
+test('a shared action leaves no gap if one of its timers never fires', () => {
   const events = { 'after 1': () => undefined, 'after 5': () => undefined }
-  const verdict = await runModel({ machine: twins, setup: () => ({}), events, states: { '*': () => true } })
-  expect(verdict.inconclusive).toEqual([])
+  expect(planModelTest({ machine: twins, cluster: {}, events, states: { '*': () => true } }).gaps).toEqual([])
 })
 
 test.for(['timeout', '*'])('an event that "%s" handles keeps its name, and the timer needs "after"', (descriptor) => {
@@ -80,7 +80,7 @@ function startBreaker() {
 }
 type BreakerTest = ModelTest<typeof breaker, ReturnType<typeof startBreaker>>
 
-const runBreaker = (timers: BreakerTest['events']) =>
+const runBreaker = (options: Partial<BreakerTest>) =>
   runModel({
     machine: breaker,
     setup: startBreaker,
@@ -89,21 +89,21 @@ const runBreaker = (timers: BreakerTest['events']) =>
         actor.send({ type: 'trip' })
         simulation.run(0)
       },
-      ...timers,
     },
     states: { '*': ({ actor }, { value }) => actor.getSnapshot().value === value },
+    ...options,
   })
 
-test('the error for a missing action has a line that cures it', async () => {
-  const line = "'after 30000': ({ simulation }) => simulation.run('30s'),"
-  const cooldown: BreakerTest['events']['cooldown'] = ({ simulation }) => simulation.run('5s')
-  await expect(runBreaker({ cooldown })).rejects.toThrow(`does a timer need none.\n  ${line}`)
-  expect(await runBreaker({ cooldown, ...new Function(`return { ${line} }`)() })).toMatchObject({ status: 'passed' })
+test('the error for a timer without a cluster has a line that cures it', async () => {
+  const line = 'advance: ({ simulation }, ms) => simulation.run(ms),'
+  await expect(runBreaker({})).rejects.toThrow(`beside setup:\n  ${line}`)
+  expect(await runBreaker({ count: 2, ...new Function(`return { ${line} }`)() })).toMatchObject({ status: 'passed' })
 })
 
-test('the line for a system without a simulation leaves the waiting to the user', async () => {
-  const running = runModel({ machine: twins, setup: () => ({}), events: {}, states: { '*': () => true } })
-  await expect(running).rejects.toThrow("'after 1': (system) => { /* let 1ms pass */ },")
+test('without a cluster, an action for a timer must give way to advance', async () => {
+  const events = { 'after 1': () => undefined }
+  const running = runModel({ machine: twins, setup: () => ({}), events, states: { '*': () => true } })
+  await expect(running).rejects.toThrow('in place of the actions for timers:\n  advance: (system, ms) =>')
 })
 
 test('the types accept short names, and still reject a misspelt event', () => {

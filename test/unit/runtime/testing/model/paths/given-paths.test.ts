@@ -37,8 +37,12 @@ async function run(machine: AnyStateMachine, options: object) {
     machine,
     setup: (): string[] => [],
     teardown: (log) => runs.push(log.join(' ')),
-    events: Object.fromEntries(machine.events.map((type) => [type, record])),
+    advance: (log, ms) => ms > 1 || log.push('timer'),
+    events: Object.fromEntries(
+      machine.events.filter((type) => !type.startsWith('xstate.')).map((type) => [type, record]),
+    ),
     states: { '*': () => true },
+    paths: 'transitions',
     ...options,
   })
   return { ...verdict, runs }
@@ -84,7 +88,7 @@ describe.each([
     })
     const timer = 'xstate.after.10.lamp.lit'
     const paths = getPathsFromEvents(lamp, toEvents(`${timer} press ${timer}`))
-    expect(await run(lamp, { paths })).toMatchObject({ status: 'passed', runs: [`press ${timer}`] })
+    expect(await run(lamp, { paths })).toMatchObject({ status: 'passed', runs: ['press timer'] })
   })
 
   it('bring their input', async () => {
@@ -149,10 +153,10 @@ describe('fromState', () => {
     ['transitions', ['ship', '']],
     ['shortest', ['ship', '']],
     ['simple', ['ship', '']],
-    ['random', ['ship']],
+    ['random', ['ship', 'ship']],
     [[toEvents('ship')], ['ship']],
   ])('starts the paths %j, and does not demand the earlier states', async (paths, runs) => {
-    expect(await run(order, { paths, fromState: paid })).toMatchObject({
+    expect(await run(order, { paths, fromState: paid, sendIgnoredEvents: false })).toMatchObject({
       status: 'passed',
       runs,
       warnings: [],
@@ -196,9 +200,9 @@ describe('the other traversal options', () => {
   const filterEvents = (_: unknown, { type }: EventObject) => type === 'add' || type === 'cancel'
   it.each([
     [{ traversal: { toState: isIn('paid') } }, ['add edit add pay']],
-    [{ traversal: { toState: isIn('paid') }, paths: 'random', length: 3 }, ['add pay']],
+    [{ traversal: { toState: isIn('paid') }, paths: 'random', length: 2 }, ['add pay', 'add pay']],
     [{ traversal: { stopWhen: isIn('paid') } }, ['add edit add pay', 'add cancel', '', 'add']],
-    [{ traversal: { filterEvents } }, ['add cancel', '', 'add']],
+    [{ traversal: { filterEvents }, allowUnreached: ['paid', 'shipped'] }, ['add cancel', '', 'add']],
   ])('select paths, and leave the rest to the coverage (%#)', async (options, runs) => {
     const verdict = await run(order, options)
     expect(verdict).toMatchObject({ status: 'passed', runs })

@@ -22,16 +22,17 @@ const runCart = (limit: number, options: object = {}) =>
   })
 
 it('warns that refused events were not sent, unless the test has declined them', async () => {
-  const { warnings, coverage } = await runCart(Infinity)
+  const { warnings, coverage } = await runCart(Infinity, { paths: 'transitions' })
   expect(warnings).toMatchObject([{ id: 'refused-events', details: withAdvice('add in the context {"count":2}') }])
   expect(formatModelCoverage(coverage)).toBe('1/1 transitions')
-  expect(await runCart(Infinity, { warnings: { 'refused-events': 'off' } })).toMatchObject({
+  expect(await runCart(Infinity, { sendIgnoredEvents: false })).toMatchObject({
     status: 'passed',
     warnings: [],
   })
 })
 
 it.each<object>([
+  {},
   { sendIgnoredEvents: true },
   { sendIgnoredEvents: true, paths: 'random', count: 2, payloads: { add: fc.record({ item: fc.nat() }) } },
   { paths: [[add, add, add]] },
