@@ -118,6 +118,8 @@ export function formatCounts(report: ManifestCheckReport): string {
           // Only findings are compared with the base.
           ...(warnings.length > 0 ? [pluralize(warnings.length, 'other warning')] : []),
         ]
+  const failedWarnings = report.failures.filter(({ id }) => id !== undefined)
+  if (failedWarnings.length > 0) counts.push(`${pluralize(failedWarnings.length, 'warning')} set to fail`)
   if (suppressed.length > 0) counts.push(`${suppressed.length} suppressed`)
   const used = experiments.filter(({ runs }) => runs > 0)
   const total = used.reduce((sum, { runs }) => sum + runs, 0)

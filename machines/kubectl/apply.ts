@@ -62,9 +62,11 @@ export const kubectlApplyMachine = setup({
     'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
     'object not found': when('api.response', (_, reply) => getErrorReason(reply) === 'NotFound'),
     'dry run is client-side': when(({ command }) => command.flags?.dryRun === 'client'),
-    'object is unchanged': when(
-      (context) => computeApplyPatch(requireCurrentManifest(context), requireLiveObject(context)) === undefined,
-    ),
+    'object is unchanged': when((context) => {
+      // In a client-side dry run, kubectl computes no patch, and calls every existing object configured.
+      if (context.command.flags?.dryRun === 'client') return false
+      return computeApplyPatch(requireCurrentManifest(context), requireLiveObject(context)) === undefined
+    }),
   },
   actions: {
     'get live object': effect((context) => call(context.apiserver, buildGetRequest(context.user, getTarget(context)))),

@@ -26,13 +26,13 @@ const USE_REAL_KUBECTL = 'run the real kubectl against "orrery serve"'
 const REAL_COMMANDS =
   `api-resources, api-versions, attach, certificate, cluster-info, completion, config, cp, debug, diff,
   edit, explain, kustomize, plugin, port-forward, proxy, version, apply edit-last-applied,
-  apply set-last-applied, apply view-last-applied, auth reconcile, auth whoami, set selector, set serviceaccount, set subject`.split(
+  apply set-last-applied, apply view-last-applied, auth reconcile, auth whoami, set serviceaccount, set subject`.split(
     /,\s+/,
   )
 const REAL_FLAGS =
   `-R -v -w --allow-missing-template-keys --append-hash --applyset --chunk-size --cluster --context --edit
   --field-manager --help --insecure-skip-tls-verify --interactive --kubeconfig --local --overrides
-  --password --prune --raw --record --recursive --request-timeout --save-config --server --show-managed-fields
+  --password --prune-allowlist --raw --record --recursive --request-timeout --save-config --server --show-managed-fields
   --token --user --username --validate --watch --watch-only`.split(/\s+/)
 const REAL_VERB_FLAGS = [
   'logs --ignore-errors',
@@ -44,7 +44,6 @@ const REAL_VERB_FLAGS = [
 /** What a script writes in place of a command that needs an editor, a local port or a kubeconfig file. */
 const ALTERNATIVES: Readonly<Record<string, string>> = {
   edit: `write the change as a patch, as in kubectl patch deployment/web -p '{"spec":{"replicas":3}}'`,
-  'set selector': `patch the Service, as in kubectl patch service/web -p '{"spec":{"selector":{"app":"green"}}}'`,
   'set serviceaccount': `patch the workload, as in kubectl patch deployment/web -p '{"spec":{"template":{"spec":{"serviceAccountName":"web"}}}}'`,
   'port-forward': "send the request from your test, as in cluster.request('http://web.default:80/')",
   config: 'set the namespace with kubectl config set-context --current --namespace=NAME, and the user with --as',

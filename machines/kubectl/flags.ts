@@ -128,7 +128,7 @@ export const FLAGS = {
   force: {
     type: 'boolean',
     description:
-      'In `delete`, deletes without a grace period. In `drain`, also evicts pods that have no controller. In `replace`, deletes the object and creates it again.',
+      'In `delete`, deletes without a grace period. In `drain`, also evicts pods that have no controller. In `replace`, deletes the object and creates it again. In `apply`, does the same if the API server rejects the change as invalid, as for an immutable field; an object that takes time to go, such as a pod, also needs `--timeout`.',
   },
   forceConflicts: {
     type: 'boolean',
@@ -225,6 +225,11 @@ export const FLAGS = {
   previous: { type: 'boolean', short: 'p', description: "Prints the log of the container's previous run." },
   privileged: { type: 'boolean', description: 'Makes the container privileged.' },
   protocol: { type: 'string', description: 'The protocol of the ports, such as `UDP`.' },
+  prune: {
+    type: 'boolean',
+    description:
+      'In `apply`, also deletes the objects that were applied earlier, match `--selector` or `--all`, and are not in the manifests. As in kubectl, this covers only workloads, Pods, Services, Endpoints, Ingresses, ConfigMaps, Secrets and PersistentVolumeClaims in the namespaces of the manifests, and Namespaces and PersistentVolumes.',
+  },
   quiet: { type: 'boolean', short: 'q', description: "Leaves out kubectl's own messages." },
   replicas: { type: 'integer', description: 'The number of replicas.' },
   requests: { type: 'string', description: 'Resource requests, such as `cpu=100m,memory=128Mi`.' },

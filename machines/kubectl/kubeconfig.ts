@@ -8,12 +8,7 @@ import type { RecordDiagnosticNoteEffect } from '#actor-model/contract'
 
 const TOPIC = 'kubeconfig'
 
-interface Kubeconfig {
-  /** Undefined until it is set. */
-  readonly namespace?: string
-  /** The number of changes so far. */
-  readonly revision: number
-}
+type Notes = SortedMap<SortedMap<object>>
 
 /** @param revision That of the kubeconfig which the command has read. */
 export const saveNamespace = (namespace: string, revision: number): RecordDiagnosticNoteEffect => ({
@@ -23,8 +18,12 @@ export const saveNamespace = (namespace: string, revision: number): RecordDiagno
   value: { namespace },
 })
 
-export function readKubeconfig(notes: SortedMap<SortedMap<object>>): Kubeconfig {
-  const changes = notes.get(TOPIC)
-  const revision = changes?.size ?? 0
-  return { ...changes?.get(String(revision)), revision }
+/** Returns the number of changes so far. */
+export const getKubeconfigRevision = (notes: Notes): number => notes.get(TOPIC)?.size ?? 0
+
+/** Returns the namespace after `revision` changes, or undefined if it had not been set by then. */
+export function findContextNamespace(notes: Notes, revision: number): string | undefined {
+  if (revision === 0) return undefined
+  const change = notes.get(TOPIC)?.get(String(revision)) as { readonly namespace: string } | undefined
+  return change?.namespace
 }

@@ -1,6 +1,7 @@
 /** Finds the objects that a command line names (`resource.Builder` in k8s.io/cli-runtime). */
 import { getStorageResourceName } from '#api/conversion/index'
 import { findResourceByKind, findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { type LabelRequirement, parseLabelSelector } from '#api/selectors/selector'
 import { compareStrings } from '#base/collections/compare'
 import { isNotFound } from '#client/errors'
 import { isSuccessResponse } from '#client/requests'
@@ -158,6 +159,17 @@ export function* listTargets(session: Session, info: ResourceInfo): Steps<LiveTa
   const { list } = yield* session.request({ verb: 'list', ...toListFields(session, info) })
   const objects = list?.objects.values() ?? []
   return objects.map((object) => ({ info, name: object.metadata.name, namespace: object.metadata.namespace, object }))
+}
+
+/**
+ * Parses a label selector that kubectl evaluates itself.
+ *
+ * @throws {CommandError} When the selector is malformed.
+ */
+export function parseSelector(text: string): readonly LabelRequirement[] {
+  const parsed = parseLabelSelector(text)
+  if (parsed.error !== undefined) throw new CommandError(`the label selector is not valid: ${parsed.error}`)
+  return parsed.value.requirements
 }
 
 /** The files of a directory that `--filename` reads. */

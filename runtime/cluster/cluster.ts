@@ -271,6 +271,9 @@ export class Cluster {
    * workload's ready pods share that usage until you call `load` again. The cluster needs the option `metricsServer` to
    * report the usage.
    *
+   * The load replaces the pods' idle usage of the resources that it names, such as the `cpu` of an image description.
+   * Faults and `traffic` add to it. The CPU usage stays within the limits of the container and of the pod.
+   *
    * The usage does not slow the pods down. To overload pods, send `traffic` to an image that has a `cpuPerRequest`.
    *
    * @param object A Deployment, StatefulSet, ReplicaSet or ReplicationController, such as `deployment/web`.

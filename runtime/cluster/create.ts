@@ -247,7 +247,7 @@ const listNodeNames = (options: ResolvedClusterOptions): readonly string[] => [
 
 /** Advances simulated time until the cluster can take pods, and then applies the option `objects` unless it was restored. */
 function awaitBoot(cluster: Cluster): void {
-  const { systemPods, objects, nodePools } = cluster.options
+  const { systemPods, objects, apiOnly } = cluster.options
   const nodes = listNodeNames(cluster.options)
   const within = READY_TIMEOUT_MS + READY_TIMEOUT_PER_NODE_MS * nodes.length
   try {
@@ -262,8 +262,7 @@ function awaitBoot(cluster: Cluster): void {
   if (systemPods) waitForSystemPods(cluster)
   waitForUntaintedNodes(cluster, nodes)
   if (nodes.length === 0) waitForApiServer(cluster)
-  const growsFromNoNodes = nodes.length === 0 && nodePools.some(({ maxSize }) => maxSize !== undefined)
-  if (growsFromNoNodes) waitForServiceAccount(cluster)
+  if (nodes.length === 0 && !apiOnly) waitForServiceAccount(cluster)
   // Objects that include Nodes are the dump of a real cluster, which `powerOn` has already restored into etcd.
   if (objects.length > 0 && getNodesFromClusterDump(objects).size === 0) cluster.apply(objects)
 }
@@ -336,7 +335,7 @@ function waitForIngress(cluster: Cluster): void {
   cluster.clock.advance(isAvailable, { withinMs: INGRESS_TIMEOUT_MS, every: 500 })
 }
 
-/** Waits until the API server responds. This defines readiness for a cluster without nodes. */
+/** Waits until the API server responds. */
 export function waitForApiServer(cluster: Cluster): void {
   const command = 'get namespace default'
   cluster.clock.advance(() => cluster.kubectl.attempt(command).exitCode === 0, {
@@ -345,7 +344,7 @@ export function waitForApiServer(cluster: Cluster): void {
   })
 }
 
-/** A cluster that grows from no nodes needs a pod first, which is refused until the default ServiceAccount exists. */
+/** Pods are refused until the default ServiceAccount exists. In a cluster with nodes, the nodes take longer anyway. */
 function waitForServiceAccount(cluster: Cluster): void {
   const exists = () => cluster.exists('serviceaccounts', 'default', { namespace: 'default' })
   cluster.clock.advance(exists, { withinMs: READY_TIMEOUT_MS, every: 500 })

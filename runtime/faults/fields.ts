@@ -33,7 +33,10 @@ interface ActorFields {
 interface PodFields {
   /** A pod, a workload such as `'deployment/web'`, or a selector such as `{ labelSelector: 'app=web' }`. */
   pods: PodSelector
-  /** The namespace of `pods`. Default: the cluster option `namespace`, or else `'default'`. */
+  /**
+   * The namespace of `pods`.
+   * Default: that of `kubectl config set-context`, or else the cluster option `namespace`, or else `default`.
+   */
   namespace?: string | undefined
   /** A number, a percentage, which is rounded up, or `'all'`, which also covers later pods. Default 1. */
   count?: number | string | undefined
@@ -96,7 +99,7 @@ interface DnsFields extends Omit<PodFields, 'pods'> {
 interface ObjectFields {
   /** An object of any kind, such as `'configmap/settings'`. */
   object: string
-  /** Default: the cluster option `namespace`, or else `'default'`. */
+  /** Default: that of `kubectl config set-context`, or else the cluster option `namespace`, or else `default`. */
   namespace?: string | undefined
 }
 

@@ -5,7 +5,7 @@
 
 import { UsageError } from '#actor-model/options/usage-error'
 import { resolveNameInCluster } from '#runtime/cluster-state/names/component-instances'
-import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
+import { getClusterNamespace, getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
 import { parseNodeName, parseObjectOrNodeName } from '#runtime/cluster-state/names/node-name'
 import {
   formatObjectName,
@@ -125,6 +125,7 @@ export function parseFaultInput(input: unknown, cluster: ClusterHosts): Fault {
   }
   if (typeof fault['process'] === 'string') fault['process'] = resolveNameInCluster(cluster.system, fault['process'])
   const parsed = parseFault(fault)
+  if ('object' in parsed) return addContextNamespace(parsed, cluster)
   if (!('pods' in parsed) || parsed.pods === undefined) return parsed
   const target = parsed as Fault & PodTarget
   checkPods(target, 'namespace', context)
@@ -144,6 +145,14 @@ function checkPods(target: PodTarget, field: string, { call, reader }: FaultName
     throw new UsageError(
       `${call}: ${JSON.stringify(pods)} is in the namespace "${own}", but ${field} is "${namespace}". Give only one.`,
     )
+}
+
+/** The object is looked up when the fault starts, by which time `kubectl config set-context` may have run again. */
+function addContextNamespace(fault: Extract<Fault, { object: string }>, { system }: ClusterHosts): Fault {
+  const namespace = getDefaultNamespace(system)
+  if (namespace === getClusterNamespace(system)) return fault
+  const given = splitObjectName(fault.object, { call: fault.kind, namespace: fault.namespace }).namespace
+  return given === undefined ? { ...fault, namespace } : fault
 }
 
 /** A recorded fault names its namespace unless that is `default`, so it can be described without its cluster. */

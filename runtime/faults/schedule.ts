@@ -26,6 +26,7 @@ import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membersh
 import { listHits } from './aim.ts'
 import { CONTINUATION_PREFIX, type FaultAnnouncement } from './announcement.ts'
 import type { FaultContext, FaultEffect, FaultOwner } from './definition.ts'
+import { reportDnsFaults } from './dns-disturbance.ts'
 import { planPowerLoss } from './kinds/hosts.ts'
 import { describeFault, type Fault, type FaultKind, getAnyTrigger, getFaultBehaviour } from './kinds.ts'
 import { hasPodEnded } from './pod-selector.ts'
@@ -261,6 +262,7 @@ export class FaultSchedule {
       ...(definition.isLasting?.(fault, this.cluster) && { isLasting: true }),
     })
     this.announce(id, '')
+    reportDnsFaults(this.cluster, this.get(id), this.all)
     for (const effect of planned) effect.apply(this.getContext(id))
     if (endsAtMs !== undefined && !definition.isInstant) this.setTimer('end', id, endsAtMs)
   }
@@ -271,6 +273,7 @@ export class FaultSchedule {
     if (status === 'active') this.update(id, { endedAtMs: this.cluster.system.now })
     if (status === 'active' && !getFaultBehaviour(fault).isInstant) this.announce(id, 'end: ')
     this.update(id, { status: 'ended', effects: [] })
+    if (status === 'active') reportDnsFaults(this.cluster, this.get(id), this.all)
     for (const { effect } of effects) this.revert(effect, this.getContext(id))
   }
 

@@ -14,6 +14,7 @@
 
 import { findSimilarName } from '#actor-model/base/nearest'
 import { type ActorSpec, type Address, getAddressHost } from '#actor-model/contract'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { UsageError } from '#actor-model/options/usage-error'
 import { findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
@@ -162,7 +163,7 @@ function createUnknownProcessError(cluster: ClusterHosts, name: ComponentName): 
   const instances = listAllInstances(system).filter((address) => !nodeNetworkActor.matches(address))
   const process = isInstanceAddress(name) ? undefined : system.incarnation(name)?.process
   const advice = process === undefined ? adviseOnComponentName(name, instances) : `it is an actor of ${process}`
-  return new UnknownNameError(`there is no process "${name}"; ${advice}`, name)
+  return new UnknownNameError(`there is no process "${abbreviateInput(name)}"; ${advice}`, name)
 }
 
 function requireInstances(cluster: ClusterHosts, name: ComponentName): readonly Address[] {

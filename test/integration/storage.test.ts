@@ -342,6 +342,19 @@ test('a pod that bypasses the scheduler waits for its claim, and can be deleted 
 })
 
 describe('cloud disks', () => {
+  test('are explained by the zone that they need, once it has no node', () => {
+    const cluster = createCluster({ cloud: 'aws', zones: 2, nodes: 2 })
+    cluster.apply(claim())
+    append(cluster, 'a', 'node-2')
+    const { zone } = cluster.node('node-2')
+    cluster.removeNode('node-2')
+    cluster.apply(object('v1', 'Pod', 'b', { spec: podSpec('true') }))
+    cluster.run('1m')
+    expect(JSON.stringify(cluster.why('pod/b').lines)).toMatch(
+      new RegExp(String.raw`can be used on no node: it needs a node with \S+/zone In \(${zone}\)`),
+    )
+  })
+
   test.each([
     ['aws', 'gp2', /^vol-[0-9a-f]{17}$/],
     ['gcp', 'standard-rwo', /^projects\/orrery\/zones\/europe-west1-.\/disks\/pvc-/],

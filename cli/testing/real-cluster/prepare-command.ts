@@ -69,6 +69,11 @@ function checkCommand({ name, flags, operands }: ParsedCommandLine, alias: strin
   if (NODE_VERBS.includes(name)) throw createGuardError(title, "nodes are outside the test's namespace")
   if (flags.allNamespaces && name !== 'auth can-i')
     throw createGuardError(`${title} --all-namespaces`, 'a test has only its own namespace')
+  if (flags.prune)
+    throw createGuardError(
+      `${title} --prune`,
+      "it also deletes Namespaces and PersistentVolumes, which are outside the test's namespace",
+    )
   // The test's own ServiceAccounts have only rights that it has granted, and it can grant only those that it has.
   const isOtherUser = flags.as !== undefined && !new RegExp(`^system:serviceaccount:${alias}:[^:]+$`).test(flags.as)
   if (isOtherUser || flags.asGroup !== undefined)

@@ -19,7 +19,7 @@ import {
   type Warning,
 } from '#runtime/testing/engine/verdict'
 import { formatModelCoverage } from '#runtime/testing/graph/coverage'
-import { describeSkippedMidTimerPath } from '#runtime/testing/model/paths/mid-timer-paths'
+import { describeSkippedMidTimerPath } from '#runtime/testing/model/planning/mid-timer-paths'
 import type { ModelTestCoverage } from '#runtime/testing/model/run-model'
 import { InvalidInputError } from '../../common/errors.ts'
 import { rejectFlags } from '../../input/options.ts'
@@ -232,7 +232,8 @@ export function withTestOptions(search: SearchSetup, scenario: LoadedScenario): 
 
 /** Formats a model's coverage. A state or transition counts only if the step that reached it has passed. */
 export function formatModelTestCoverage(coverage: ModelTestCoverage & { readonly bounded?: boolean }): string[] {
-  const { paths, states, singles, pairs, bounded, faults, hits, skippedPaths, skippedRuns, walks, skippedWalks } = coverage
+  const { paths, states, singles, pairs, bounded, faults, hits, skippedPaths, skippedRuns, walks, skippedWalks } =
+    coverage
   return [
     `Model:         ${pluralize(paths, 'path')}, ${formatModelCoverage(coverage)}${bounded ? ' (bounded)' : ''}`,
     ...(walks > 0 ? [`Walks:         ${pluralize(walks, 'random walk')}`] : []),

@@ -106,7 +106,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     nodeNotATarget: (c) => hasTargets(c, 'node-1'),
     // The load balancer's own health check keeps requests away from a node that is not ready.
     nodeTaintedShutdown: (c) => listTaints(c).includes(SHUTDOWN) && hasTargets(c, 'node-1', 'node-2'),
-    nodeKept: (c) => c.exists('nodes', 'node-2') && c.cloud.instances.some(({ state }) => state === 'deleted'),
+    nodeKept: (c) => c.exists('nodes', 'node-2') && !c.cloud.instances.some(({ name }) => name === 'node-2'),
     nodeDeleted: (c) => !c.exists('nodes', 'node-2') && hasTargets(c, 'node-1'),
   },
   within: '90s',

@@ -51,8 +51,7 @@ function deploy(c: Cluster, cpu: string, annotations = {}, podSpec = {}) {
   c.apply({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec })
 }
 
-const countInstances = (c: Cluster) =>
-  c.cloud.instances.filter(({ pool, state }) => pool === 'main' && state !== 'deleted').length
+const countInstances = (c: Cluster) => c.cloud.instances.filter(({ pool }) => pool === 'main').length
 const hasTaint = (c: Cluster, key: string) => c.nodes().some(({ taints }) => taints.some((taint) => taint.key === key))
 const hasEvent = (c: Cluster, reason: string) => c.events({ fieldSelector: `reason=${reason}` }).length > 0
 const countPending = (c: Cluster) => c.pods({ fieldSelector: 'status.phase=Pending' }).length

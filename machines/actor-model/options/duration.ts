@@ -1,4 +1,5 @@
 /** Parses the durations that the public API accepts, and formats simulated time for messages. */
+import { abbreviateInput } from './abbreviate-input.ts'
 import { UsageError } from './usage-error.ts'
 
 type Amount<Unit extends string> = `${number}${Unit}`
@@ -28,7 +29,9 @@ export const isDuration = (value: unknown): value is Duration =>
  */
 export function toMilliseconds(duration: number | string): number {
   if (!isDuration(duration))
-    throw new UsageError(`"${duration}" is not a valid duration; use for example 90s, 2m, 1m30s or 500ms`)
+    throw new UsageError(
+      `"${abbreviateInput(duration)}" is not a valid duration; use for example 90s, 2m, 1m30s or 500ms`,
+    )
   if (typeof duration === 'number') return duration
   return [...duration.matchAll(DURATION_PART)].reduce(
     (sum, [, count, unit]) => sum + Number(count) * (MS_PER_UNIT[unit as string] as number),

@@ -1,5 +1,7 @@
 /** Validates user input against a Valibot schema. All options, settings and faults are parsed here. */
+
 import * as v from 'valibot'
+import { abbreviateInput } from './abbreviate-input.ts'
 import { type Duration, type DurationText, isDuration, toMilliseconds } from './duration.ts'
 import { InvalidOptionsError } from './invalid-options-error.ts'
 import { expecting } from './schema.ts'
@@ -52,7 +54,9 @@ export const REAL_TIMEOUT_CURES = {
 }
 
 const describeIssue = ({ expected, received }: v.BaseIssue<unknown>): string =>
-  expected === null ? `${received} is not valid` : `expected ${expected}, but got ${received}`
+  expected === null
+    ? `${abbreviateInput(received)} is not valid`
+    : `expected ${expected}, but got ${abbreviateInput(received)}`
 
 /** If the value has the shape of one alternative of a union, the problem inside that alternative is reported. */
 function toError(issue: v.BaseIssue<unknown>, parent: readonly v.IssuePathItem[], source: string): InvalidOptionsError {

@@ -2,10 +2,11 @@
 
 import * as v from 'valibot'
 import { findSimilarName } from '../base/nearest.ts'
+import { abbreviateInput } from './abbreviate-input.ts'
 import { findMeantOption } from './synonyms.ts'
 
 function formatReceived({ input, received }: v.BaseIssue<unknown>): string {
-  if (typeof input === 'string') return JSON.stringify(input)
+  if (typeof input === 'string') return JSON.stringify(abbreviateInput(input))
   if (typeof input === 'number') return String(input)
   if (Array.isArray(input)) return input.length === 0 ? 'an empty list' : 'a list'
   return isPlainObject(input) ? 'an object' : received

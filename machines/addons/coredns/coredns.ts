@@ -6,6 +6,7 @@
 
 import { setup } from 'xstate'
 import {
+  type Address,
   contextFromInput,
   createActionHelpers,
   type Effect,
@@ -18,6 +19,7 @@ import { type ReflectorInput, reflectorActor } from '#protocol/cache'
 import type { CorednsInput, CorednsProtocol } from '#protocol/dns'
 import type { DnsResponse } from '#protocol/network'
 import { offerPacketToNextListener, type Packet, replyToPacket } from '#protocol/packet'
+import { containerActor } from '#protocol/workload'
 import { createEmptyDnsZone, type DnsZone, findServiceOfName, resolveRecursively } from './resolve.ts'
 import { applyDnsZoneChanges } from './zone.ts'
 
@@ -32,7 +34,7 @@ const RESOURCES = ['services', 'endpointslices.discovery.k8s.io'] as const
 const SERVFAIL_RESPONSE: DnsResponse = { type: 'dns.response', code: 'SERVFAIL', answers: [] }
 
 /** @param zone Undefined until the caches have synced. */
-function answerPacket(packet: Packet, zone: DnsZone | undefined): Effect | readonly Effect[] {
+function answerPacket(packet: Packet, zone: DnsZone | undefined, from: Address): Effect | readonly Effect[] {
   const { payload, port } = packet
   if (port !== 53) return offerPacketToNextListener(packet)
   if (payload.kind !== 'dns')
@@ -40,7 +42,8 @@ function answerPacket(packet: Packet, zone: DnsZone | undefined): Effect | reado
   const response = zone === undefined ? SERVFAIL_RESPONSE : resolveRecursively(zone, payload)
   const alias = response.answers.findLast(({ record }) => record === 'CNAME')
   const service = zone && findServiceOfName(zone, alias?.value ?? payload.name)
-  const reply = replyToPacket(packet, { kind: 'dns', response, ...(service && { service }) })
+  const origin = containerActor.matches(from) && { nameServer: from }
+  const reply = replyToPacket(packet, { kind: 'dns', response, ...(service && { service }), ...origin })
   if (!payload.name.startsWith('kube-dns.kube-system.svc.')) return reply
   return [
     reply,
@@ -73,8 +76,8 @@ export const corednsMachine = setup({
       zone: applyDnsZoneChanges(zone, event),
       filled: event.isInitialList && !filled.includes(event.resource) ? [...filled, event.resource] : filled,
     })),
-    'answer the query': effect('packet', ({ zone }, packet) => answerPacket(packet, zone)),
-    'respond with SERVFAIL': effect('packet', (_, packet) => answerPacket(packet, undefined)),
+    'answer the query': effect('packet', ({ zone }, packet, { from }) => answerPacket(packet, zone, from)),
+    'respond with SERVFAIL': effect('packet', (_, packet, { from }) => answerPacket(packet, undefined, from)),
   },
 }).createMachine({
   id: 'coredns',

@@ -1,6 +1,7 @@
 /**
  * Simulated external load on a workload, set by the `orrery.dev/load` annotation in the syntax of `kubectl set
- * resources`: `cpu=2,memory=1Gi`. The load is divided evenly among the ready pods.
+ * resources`: `cpu=2,memory=1Gi`. The load is divided evenly among the ready pods, and replaces their idle usage of the
+ * resources that it names.
  */
 
 import { SortedMap } from '#actor-model/base/sorted-map'
@@ -11,7 +12,7 @@ import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import { WORKLOAD_LOAD_ANNOTATION } from '#protocol/metrics'
 import { type ApiObject, type core, type Deployment, type meta, objectKey, type Pod } from '#protocol/objects'
-import { addResourceUsage, type ResourceUsage } from './usage.ts'
+import type { ResourceUsage } from './usage.ts'
 
 /** The workload resources that support the load annotation. They are those that an autoscaler can scale. */
 export const RESOURCES_WITH_LOAD_ANNOTATION = [
@@ -30,36 +31,39 @@ type Workload = Deployment | (ApiObject & { readonly spec: core.ReplicationContr
 export const isCreatedByDeployment = ({ kind, metadata }: ApiObject): boolean =>
   kind === 'ReplicaSet' && metadata.annotations?.['deployment.kubernetes.io/revision'] !== undefined
 
-function parseLoadAnnotation(annotation: string): ResourceUsage {
+/** A resource that the annotation does not name is absent. */
+export type Load = Partial<ResourceUsage>
+
+function parseLoadAnnotation(annotation: string): Load {
   const quantities = new Map(
     annotation.split(',').map((part) => part.trim().split('=') as [string, string | undefined]),
   )
   return {
-    cpuMillis: parseMilliValue(quantities.get('cpu')),
-    memoryBytes: parseQuantityValue(quantities.get('memory')),
+    ...(quantities.has('cpu') && { cpuMillis: parseMilliValue(quantities.get('cpu')) }),
+    ...(quantities.has('memory') && { memoryBytes: parseQuantityValue(quantities.get('memory')) }),
   }
 }
 
 /** Returns each pod's share of the load, by pod key. */
-export function computeLoadPerPod(view: InformerCaches): SortedMap<ResourceUsage> {
-  let shares = SortedMap.of<ResourceUsage>()
+export function computeLoadPerPod(view: InformerCaches): SortedMap<Load> {
+  let shares = SortedMap.of<Load>()
   for (const resource of RESOURCES_WITH_LOAD_ANNOTATION)
     for (const workload of (view[resource] as InformerCache<Workload> | undefined)?.objects.values() ?? []) {
       const annotation = workload.metadata.annotations?.[WORKLOAD_LOAD_ANNOTATION]
       if (annotation === undefined || isCreatedByDeployment(workload)) continue
       const pods = listReadyPods(workload, view)
-      const share = divideUsage(parseLoadAnnotation(annotation), pods.length)
-      for (const pod of pods)
-        shares = shares.update(objectKey(pod), (other) =>
-          other === undefined ? share : addResourceUsage(other, share),
-        )
+      const share = mapLoad(parseLoadAnnotation(annotation), (total) => Math.floor(total / pods.length))
+      for (const pod of pods) shares = shares.update(objectKey(pod), (other = {}) => addLoads(other, share))
     }
   return shares
 }
 
-const divideUsage = ({ cpuMillis, memoryBytes }: ResourceUsage, count: number): ResourceUsage => ({
-  cpuMillis: Math.floor(cpuMillis / count),
-  memoryBytes: Math.floor(memoryBytes / count),
+export const mapLoad = (load: Load, map: (amount: number, resource: keyof Load) => number): Load =>
+  Object.fromEntries(Object.entries(load).map(([resource, amount]) => [resource, map(amount, resource as keyof Load)]))
+
+const addLoads = (a: Load, b: Load): Load => ({
+  ...a,
+  ...mapLoad(b, (amount, resource) => amount + (a[resource] ?? 0)),
 })
 
 function listReadyPods({ kind, metadata, spec }: Workload, view: InformerCaches): readonly Pod[] {

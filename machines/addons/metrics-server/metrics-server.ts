@@ -26,7 +26,7 @@ import type { MetricsServerInput, MetricsServerProtocol } from '#protocol/metric
 import type { Node, Pod } from '#protocol/objects'
 import type { ContainerFaultChanged } from '#protocol/workload'
 import { handleMetricsRequest, METRICS_UNAVAILABLE_RESPONSE } from './api.ts'
-import { computeLoadPerPod, RESOURCES_WITH_LOAD_ANNOTATION } from './load.ts'
+import { computeLoadPerPod, type Load, RESOURCES_WITH_LOAD_ANNOTATION } from './load.ts'
 import {
   createEmptyMetricsScrape,
   listKwokPodContainers,
@@ -40,7 +40,7 @@ import { type ResourceUsage, ZERO_USAGE } from './usage.ts'
 interface Context extends MetricsServerInput {
   readonly view: InformerCaches
   /** Each pod's share of the annotated workload load, as of the start of the scrape. */
-  readonly shares: SortedMap<ResourceUsage>
+  readonly shares: SortedMap<Load>
   /** What faults add to the usage, by container ID. */
   readonly faults: SortedMap<ResourceUsage>
   /** The CPU time of the requests since the start of the last scrape, by container ID. */
@@ -171,7 +171,7 @@ export const metricsServerMachine = setup({
   context: initialContext((input: MetricsServerInput, clock) => ({
     ...input,
     view: {} as InformerCaches,
-    shares: SortedMap.of<ResourceUsage>(),
+    shares: SortedMap.of<Load>(),
     faults: SortedMap.of<ResourceUsage>(),
     requestCpuMs: SortedMap.of<number>(),
     interval: { startedAt: clock.at, requestCpuMs: SortedMap.of<number>() },

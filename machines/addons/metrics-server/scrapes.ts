@@ -6,7 +6,8 @@ import type { InformerCaches } from '#protocol/cache'
 import type { ContainerStatus } from '#protocol/cri'
 import { type Pod, toNamespacedKey } from '#protocol/objects'
 import type { ImageProfile } from '#protocol/workload'
-import { addResourceUsage, computeContainerUsage, type ResourceUsage, ZERO_USAGE } from './usage.ts'
+import { type Load, mapLoad } from './load.ts'
+import { addResourceUsage, applyPodCpuLimit, computeContainerUsage, type ResourceUsage, ZERO_USAGE } from './usage.ts'
 
 /** The scrape interval (`--metric-resolution`). */
 export const METRIC_RESOLUTION_MS = 15_000
@@ -41,7 +42,7 @@ export interface RequestCpuInterval {
 export interface ContainerUsageSources {
   readonly images: readonly ImageProfile[]
   readonly view: InformerCaches
-  readonly shares: SortedMap<ResourceUsage>
+  readonly shares: SortedMap<Load>
   /** What faults add, by container ID. */
   readonly faults: SortedMap<ResourceUsage>
   readonly interval: RequestCpuInterval
@@ -55,8 +56,7 @@ export function recordNodeScrape(
   running: readonly RunningContainer[],
   sources: ContainerUsageSources,
 ): MetricsScrape {
-  let { pods } = scrape
-  let nodeTotal = ZERO_USAGE
+  const pointsByPod = new Map<string, readonly ContainerMetricsPoint[]>()
   for (const { id = '', pod, metadata, startedAt } of running) {
     const key = toNamespacedKey(pod.namespace, pod.name)
     const windowMs = Math.max(1, scrape.at - Math.max(sources.interval.startedAt, startedAt))
@@ -64,13 +64,19 @@ export function recordNodeScrape(
     const added = addResourceUsage(sources.faults.get(id) ?? ZERO_USAGE, { cpuMillis, memoryBytes: 0 })
     const used = getContainerUsage(sources, key, metadata.name, added)
     if (used === undefined) continue
-    nodeTotal = addResourceUsage(nodeTotal, used)
-    pods = pods.update(key, (others = []) => [...others, { container: metadata.name, startedAt, ...used }])
+    pointsByPod.set(key, [...(pointsByPod.get(key) ?? []), { container: metadata.name, startedAt, ...used }])
+  }
+  let { pods } = scrape
+  let nodeTotal = ZERO_USAGE
+  for (const [key, unlimited] of pointsByPod) {
+    const points = applyPodCpuLimit(sources.view.pods?.objects.get(key) as Pod, unlimited)
+    nodeTotal = points.reduce(addResourceUsage, nodeTotal)
+    pods = pods.update(key, (others = []) => [...others, ...points])
   }
   return { ...scrape, pods, nodes: scrape.nodes.set(node, nodeTotal) }
 }
 
-/** A pod's share of the workload load is attributed to its first container. */
+/** A pod's share of the workload load is attributed to its first container, which leaves nothing for the others. */
 function getContainerUsage(
   { images, view, shares }: ContainerUsageSources,
   key: string,
@@ -81,8 +87,9 @@ function getContainerUsage(
   const containers = [...(pod?.spec.containers ?? []), ...(pod?.spec.initContainers ?? [])]
   const container = containers.find((candidate) => candidate.name === name)
   if (pod === undefined || container === undefined) return undefined
-  const share = (container === containers[0] && shares.get(key)) || ZERO_USAGE
-  return computeContainerUsage(images, pod, container, addResourceUsage(share, added))
+  const share = shares.get(key) ?? {}
+  const load = container === containers[0] ? share : mapLoad(share, () => 0)
+  return computeContainerUsage(images, pod, container, load, added)
 }
 
 /** Synthesizes the running containers of a pod on a kwok node. Each has the pod's start time. */

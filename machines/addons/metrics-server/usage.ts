@@ -21,16 +21,32 @@ export const addResourceUsage = (a: ResourceUsage, b: ResourceUsage): ResourceUs
   memoryBytes: a.memoryBytes + b.memoryBytes,
 })
 
-/** Returns the container's base usage plus `load`, with CPU capped at the container's limit. */
+/**
+ * Returns a container's usage, with CPU capped at the container's limit.
+ *
+ * @param load Replaces the base usage of the resources that it names.
+ * @param added The usage of requests and faults.
+ */
 export function computeContainerUsage(
   images: readonly ImageProfile[],
   pod: Pod,
   container: core.Container,
-  load: ResourceUsage,
+  load: Partial<ResourceUsage>,
+  added: ResourceUsage,
 ): ResourceUsage {
-  const { cpuMillis, memoryBytes } = addResourceUsage(getBaseUsage(images, pod, container), load)
+  const { cpuMillis, memoryBytes } = addResourceUsage({ ...getBaseUsage(images, pod, container), ...load }, added)
   const limit = container.resources?.limits?.['cpu']
   return { cpuMillis: limit === undefined ? cpuMillis : Math.min(cpuMillis, parseMilliValue(limit)), memoryBytes }
+}
+
+/** Throttles all containers by the same factor if they use more CPU together than `spec.resources` allows the pod. */
+export function applyPodCpuLimit<T extends ResourceUsage>({ spec }: Pod, containers: readonly T[]): readonly T[] {
+  const limit = spec.resources?.limits?.['cpu']
+  if (limit === undefined) return containers
+  const limitMillis = parseMilliValue(limit)
+  const totalMillis = containers.reduce((sum, { cpuMillis }) => sum + cpuMillis, 0)
+  if (limitMillis === 0 || totalMillis <= limitMillis) return containers
+  return containers.map((usage) => ({ ...usage, cpuMillis: Math.floor((usage.cpuMillis * limitMillis) / totalMillis) }))
 }
 
 function getBaseUsage(images: readonly ImageProfile[], { metadata }: Pod, container: core.Container): ResourceUsage {

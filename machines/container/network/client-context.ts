@@ -46,6 +46,8 @@ export interface NetworkClientContext {
   readonly ip: string
   readonly records: readonly DnsRecord[]
   readonly resolvedAt: number
+  /** See `nameServer` in `RequestFinished`. */
+  readonly nameServer?: Address
   /** The Service to which the host name belongs, as `Service/namespace/name`. */
   readonly service?: string | undefined
   /** The index of the search name being queried. */
@@ -70,7 +72,10 @@ export interface NetworkClientContext {
 }
 type Context = NetworkClientContext
 
-/** A client reuses a DNS answer this long, which keeps frequent requests cheap without hiding a DNS outage. */
+/**
+ * Real resolvers have no cache, but a lookup for each request would take half as many steps again. A client therefore
+ * reuses an answer this long, unless its owner knows that DNS is disturbed and sets `needsLookup`.
+ */
 const DNS_CACHE_MS = 1_000
 /** Spaces the packet IDs of consecutive requests. */
 const MAX_PACKETS_PER_REQUEST = 256
@@ -88,7 +93,8 @@ export function startRequest(
   const at = getMonotonicTime(delivery)
   const { connection, resolvedAt } = previous
   const { id, request } = current
-  const records = connection !== 0 || at - resolvedAt < DNS_CACHE_MS ? previous.records : []
+  const mayReuseAnswer = !current.needsLookup && at - resolvedAt < DNS_CACHE_MS
+  const records = connection !== 0 || mayReuseAnswer ? previous.records : []
   const ip =
     connection !== 0 ? previous.ip : (resolveLocally(request.host, request.resolver) ?? pickAddress(records, id))
   const packetId = id * MAX_PACKETS_PER_REQUEST
@@ -157,6 +163,7 @@ export function storeDnsAnswer({ current }: Context, { outcome }: PacketReply, a
   return {
     records,
     resolvedAt: at,
+    ...(outcome.kind === 'dns' && outcome.nameServer && { nameServer: outcome.nameServer }),
     service: getService(outcome),
     ip: pickAddress(records, current.id),
     retries: 0,
@@ -369,6 +376,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     id: current.id,
     source: current.source,
     result,
+    ...(context.nameServer && { nameServer: context.nameServer }),
     ...(response?.isStateful && { isStateful: true }),
     ...(endpointCount > 1 && { endpointCount }),
     ...(reply && describeEndpoint(reply.packet, from)),

@@ -64,7 +64,16 @@ interface SourcesChanged {
   readonly sources: readonly RequestSource[]
 }
 
+/** A fault that may affect DNS has started or ended. */
+interface DnsFaultsChanged {
+  readonly type: 'traffic.dnsFaultsChanged'
+  /** Whether any such fault is in effect now. */
+  readonly hasDnsFault: boolean
+}
+
 export interface TrafficInput {
+  /** Whether a fault that may affect DNS is in effect. */
+  readonly hasDnsFault?: boolean
   readonly measurement?: TrafficMeasurement
   readonly request: NetworkRequest
   /** The first source is used until its node stops responding, then the next. */
@@ -95,6 +104,7 @@ export interface TrafficProtocol {
     | RequestFinished
     | SenderFound
     | SourcesChanged
+    | DnsFaultsChanged
     /** From now on, successful requests may be skipped as idle time. */
     | { readonly type: 'traffic.lookAhead' }
     | { readonly type: 'traffic.stop' }
@@ -106,7 +116,7 @@ const requestClientActor = defineChildActor<NetworkClientProtocol>()
 const senderFinderActor = defineChildActor<SenderFinderProtocol>()
 
 export interface TrafficContext {
-  /** Its sender, sources and resolver are the present ones. */
+  /** Its sender, sources, resolver and `hasDnsFault` are the present ones. */
   readonly input: TrafficInput
   /** The monotonic time of the host at `input.startMs`. */
   readonly startedAt: number
@@ -127,6 +137,10 @@ export interface TrafficContext {
   readonly sourceIndex: number
   /** The number of sources that have failed in a row. */
   readonly failovers: number
+  /** The containers that have answered DNS queries and still run, if DNS runs in pods. */
+  readonly nameServers?: readonly Address[]
+  /** The monotonic time at which a DNS fault last ended, or one of the `nameServers` was lost. */
+  readonly dnsDisturbedAt?: number
   readonly isLookingAhead: boolean
   /** The simulated time at which skipped requests were last counted. */
   readonly skippedUntilMs?: number
@@ -171,6 +185,21 @@ function getGapMs({ input: { operations, intervalMs }, sent }: TrafficContext): 
   return operations === undefined ? intervalMs : drawGapMs(operations, sent, intervalMs)
 }
 
+/** Covers the time until a restarted name server answers, or a lost node's pods have left the endpoints of kube-dns. */
+const DNS_RECOVERY_MS = 60_000
+
+/** While DNS is disturbed, each new connection has its own lookup, because a reused answer would hide short outages. */
+const isDnsDisturbed = ({ input, dnsDisturbedAt = -Infinity }: TrafficContext, clock: HostClock): boolean =>
+  input.hasDnsFault === true || getMonotonicTime(clock) - dnsDisturbedAt < DNS_RECOVERY_MS
+
+function monitorNameServer(
+  { nameServers = [] }: TrafficContext,
+  { nameServer }: RequestFinished,
+): ActionResult<TrafficContext> {
+  if (nameServer === undefined || nameServers.includes(nameServer)) return [{}, []]
+  return [{ nameServers: [...nameServers, nameServer] }, monitor(nameServer)]
+}
+
 function sendRequest(
   context: TrafficContext,
   _: unknown,
@@ -180,6 +209,7 @@ function sendRequest(
   const { self } = delivery
   const number = sent + unsent
   let event = createRequest(input, sourceIndex, input.firstId + number)
+  if (isDnsDisturbed(context, delivery)) event = { ...event, needsLookup: true }
   let { history } = context
   if (input.operations !== undefined) {
     const operation = drawOperation(input.operations, sent)
@@ -390,6 +420,7 @@ export const trafficMachine = setup({
   guards: {
     'all requests sent': when(({ input, sent }) => sent === input.limit),
     'all requests finished': when(({ sent, succeeded, failed }) => sent === succeeded + failed),
+    'name server was lost': when('peer.lost', ({ nameServers = [] }, { address }) => nameServers.includes(address)),
     'source pod ended': when('peer.lost', (_, { reason }) => reason !== 'unreachable'),
     'source pod of a workload ended': when(
       'peer.lost',
@@ -441,6 +472,15 @@ export const trafficMachine = setup({
     }),
     'move to sender': updateWithEffects('sender.found', moveToSender),
     'replace sources': update('traffic.sourcesChanged', replaceSources),
+    'monitor name server': updateWithEffects('request.finished', monitorNameServer),
+    'record loss of name server': update('peer.lost', ({ nameServers = [] }, { address }, clock) => ({
+      nameServers: nameServers.filter((other) => other !== address),
+      dnsDisturbedAt: getMonotonicTime(clock),
+    })),
+    'record change of DNS faults': update('traffic.dnsFaultsChanged', ({ input }, { hasDnsFault }, clock) => ({
+      input: { ...input, hasDnsFault },
+      dnsDisturbedAt: getMonotonicTime(clock),
+    })),
     'release client': updateWithEffects('request.finished', releaseClient),
     'send request': updateWithEffects(sendRequest),
     'repeat request from next node': updateWithEffects('request.finished', failOver),
@@ -457,10 +497,11 @@ export const trafficMachine = setup({
   on: {
     'traffic.lookAhead': { actions: 'begin look-ahead' },
     'traffic.sourcesChanged': { actions: 'replace sources' },
+    'traffic.dnsFaultsChanged': { actions: 'record change of DNS faults' },
     'request.finished': [
       { guard: 'source node is down and others remain', actions: 'repeat request from next node' },
       { guard: 'request never left its pod', actions: ['count request as unsent', 'release client'] },
-      { actions: ['count result', 'add result to history', 'release client'] },
+      { actions: ['count result', 'add result to history', 'monitor name server', 'release client'] },
     ],
   },
   states: {
@@ -486,6 +527,7 @@ export const trafficMachine = setup({
           },
         ],
         'peer.lost': [
+          { guard: 'name server was lost', actions: 'record loss of name server' },
           { guard: 'lost pod is a previous sender', description: 'The traffic has already left that pod.' },
           { guard: 'source pod of a workload ended', target: 'awaitingSender', actions: 'find next sender' },
           { guard: 'source pod ended', target: 'draining' },

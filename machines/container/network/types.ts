@@ -183,12 +183,16 @@ export interface RequestStarted {
   readonly id: number
   readonly source: RequestSource
   readonly request: NetworkRequest
+  /** Set if the client must not reuse the DNS answer of its previous request. */
+  readonly needsLookup?: true
 }
 export interface RequestFinished {
   readonly type: 'request.finished'
   readonly id: number
   readonly source: RequestSource
   readonly result: RequestResult
+  /** The container that answered this request's own DNS query, if DNS runs in pods. */
+  readonly nameServer?: Address
   /** See `isStateful` in `PacketOutcome`. */
   readonly isStateful?: true
   /** See `endpointCount` in `PacketOutcome`. It also counts the endpoints of this request. */

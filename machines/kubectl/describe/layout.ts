@@ -115,3 +115,6 @@ export function formatTime(timestamp: string | null | undefined): string {
   const weekday = epochDaysToWeekday(dateToEpochDays(Number(year), Number(month), Number(day)))
   return `${WEEKDAYS[weekday]}, ${day} ${MONTHS[Number(month) - 1]} ${year} ${time} +0000`
 }
+
+/** Joins the lines, and leaves their tabs as they are. */
+export const joinLines = (lines: Lines): string => `${flatten(lines).join('\n')}\n`

@@ -29,7 +29,8 @@ export function refuse(what: string): never {
 
 /** A dash beside the braces also consumes the white space outside them. */
 const ACTION = /(?:\s*\{\{-\s|\{\{)((?:"(?:\\.|[^"\\])*"|`[^`]*`|[^"`])*?)(?:\s-\}\}\s*|\}\})/
-const TOKEN = /"(?:\\.|[^"\\])*"|`[^`]*`|:=|[|(,]|\)[.\w]*|[^\s|(),:]+|\S/g
+/** A keyword needs no space before a field, as in `range.items`. */
+const TOKEN = /"(?:\\.|[^"\\])*"|`[^`]*`|:=|(?:if|with|range)(?=\.)|[|(,]|\)[.\w]*|[^\s|(),:]+|\S/g
 
 /** As in Go, another name fails even in a branch that is not taken. */
 const FUNCTIONS = ['and', 'base64decode', 'eq', 'index', 'len', 'ne', 'not', 'or', 'printf', 'println']

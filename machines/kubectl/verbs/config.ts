@@ -5,7 +5,7 @@ import type { Verbs } from '../verb.ts'
 export const configVerbs: Verbs = {
   'config set-context': {
     description:
-      'Sets the namespace of later kubectl commands on this cluster and its forks. Other methods, such as `cluster.apply`, are not affected.',
+      'Sets the default namespace of later commands, queries and faults on this cluster and its forks, in place of the cluster option `namespace`. A condition keeps the namespace with which it was declared.',
     example: 'config set-context --current --namespace=shop',
     flags: ['current'],
     isReadOnly: true,

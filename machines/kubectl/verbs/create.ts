@@ -1,4 +1,4 @@
-/** `kubectl create -f` and `kubectl apply -f` (kubectl/pkg/cmd/create and apply). */
+/** `kubectl create -f` (kubectl/pkg/cmd/create). */
 
 import type { ResourceInfo } from '#api/schema/schema'
 import { isSuccessResponse } from '#client/requests'
@@ -20,13 +20,6 @@ export const createVerbs: Verbs = {
         createObject(session, info, object, 'created', file),
       )
     },
-  },
-  apply: {
-    description:
-      'Creates or updates the objects in manifests, in the order in which they appear. Unlike `cluster.apply`, it does not run Helm hooks, and a custom resource needs its CRD to be installed.',
-    example: 'apply -f app.yaml',
-    flags: ['filename', 'serverSide', 'forceConflicts', 'dryRun', 'output'],
-    run: runApply,
   },
 }
 
@@ -55,21 +48,4 @@ export function* requireManifests(session: Session) {
   if (session.operands.length > 0) throw new CommandError(`Unexpected args: [${session.operands.join(' ')}]`)
   if (session.flags.filename === undefined) throw new CommandError('must specify one of -f and -k')
   return yield* readManifests(session)
-}
-
-function* runApply(session: Session): Steps {
-  const { serverSide = false, forceConflicts = false, dryRun = 'none', output } = session.flags
-  if (forceConflicts && !serverSide) throw new CommandError('--force-conflicts only works with --server-side')
-  if (serverSide && dryRun === 'client')
-    throw new CommandError("--dry-run=client doesn't work with --server-side (did you mean --dry-run=server instead?)")
-  const objects = (yield* requireManifests(session)).map(({ resource, object, writtenVersion, file }) => ({
-    resource,
-    object,
-    writtenVersion,
-    file,
-    serverSide,
-  }))
-  const unnamed = objects.find(({ object }) => object.metadata.name === undefined)?.object.metadata
-  if (unnamed !== undefined) throw new CommandError(`from ${unnamed.generateName}: cannot use generate name with apply`)
-  yield* session.runFlow({ command: 'apply', objects, flags: { forceConflicts, dryRun, ...(output && { output }) } })
 }

@@ -1,6 +1,7 @@
 /** The table of verbs, which serves scripts, the typed methods, containers and the inspector. */
 
 import type { Verbs } from '../verb.ts'
+import { applyVerbs } from './apply.ts'
 import { authVerbs } from './auth.ts'
 import { configVerbs } from './config.ts'
 import { containerVerbs } from './containers.ts'
@@ -23,6 +24,7 @@ import { topVerbs } from './top.ts'
 import { waitVerbs } from './wait.ts'
 
 export const VERBS: Verbs = {
+  ...applyVerbs,
   ...authVerbs,
   ...configVerbs,
   ...containerVerbs,

@@ -7,8 +7,9 @@ import { formatRfc3339 } from '#base/time/time'
 import { WORKLOAD_LOAD_ANNOTATION } from '#protocol/metrics'
 import type { ApiObject, apps, core, Deployment, ReplicaSet } from '#protocol/objects'
 import { LAST_APPLIED_ANNOTATION } from '../apply-patch.ts'
+import { joinLines } from '../describe/layout.ts'
+import { describePodTemplate } from '../describe/pod.ts'
 import { type Edit, sendEdit, updateField } from '../editing.ts'
-import { formatObject } from '../formats.ts'
 import { formatKind, printNoResources, printResult } from '../printing.ts'
 import { type LiveTarget, selectObjects, toRequestFields } from '../selection.ts'
 import { CommandError, type Request, type Session, type Steps } from '../session.ts'
@@ -63,8 +64,7 @@ export const rolloutVerbs: Verbs = {
     },
   },
   'rollout history': {
-    description:
-      'Lists the revisions of a workload. With `--revision`, prints the pod template of that revision as YAML.',
+    description: 'Lists the revisions of a workload. With `--revision`, prints the pod template of that revision.',
     example: 'rollout history deployment/web',
     flags: ['selector', 'filename', 'revision'],
     isReadOnly: true,
@@ -122,6 +122,7 @@ function setPaused(target: LiveTarget, paused: boolean): Edit {
 
 interface Revision {
   readonly number: bigint
+  /** The template of a ReplicaSet has the label `pod-template-hash`. */
   readonly template: core.PodTemplateSpec
   readonly annotations: Readonly<Record<string, string>>
 }
@@ -152,10 +153,30 @@ function toRevision(object: ApiObject): Revision | undefined {
     return { number: BigInt(revision ?? 0), template, annotations }
   }
   const template = (object as ReplicaSet).spec.template as core.PodTemplateSpec
-  const { 'pod-template-hash': _, ...labels } = template.metadata?.labels ?? {}
   const number = parseInt64(annotations[REVISION_ANNOTATION] ?? '0')
   if (number === undefined) return undefined
-  return { number, template: { ...template, metadata: { ...template.metadata, labels } }, annotations }
+  return { number, template, annotations }
+}
+
+function removeTemplateHash(template: core.PodTemplateSpec): core.PodTemplateSpec {
+  const { 'pod-template-hash': _, ...labels } = template.metadata?.labels ?? {}
+  return { ...template, metadata: { ...template.metadata, labels } }
+}
+
+/** Unlike `describe`, these commands print the tabs, and do not align the columns (`printTemplate`). */
+function formatTemplate(template: core.PodTemplateSpec): string {
+  // kubectl does not indent the further lines of labels, annotations and tolerations, which only shows here.
+  return joinLines(describePodTemplate(template)).replaceAll('\n  \t', '\n\t')
+}
+
+/** The history of a Deployment shows the cause of a change among the annotations of the template. */
+function addChangeCause({ template, annotations }: Revision): core.PodTemplateSpec {
+  const cause = annotations[CHANGE_CAUSE_ANNOTATION]
+  if (!cause) return template
+  return updateField<object | undefined, core.PodTemplateSpec>(template, 'metadata.annotations', (others) => ({
+    ...others,
+    [CHANGE_CAUSE_ANNOTATION]: cause,
+  }))
 }
 
 function* printHistory(session: Session, target: LiveTarget): Steps {
@@ -165,7 +186,8 @@ function* printHistory(session: Session, target: LiveTarget): Steps {
   if (wanted) {
     const revision = revisions.find(({ number }) => number === wanted)
     if (revision === undefined) throw new CommandError('unable to find the specified revision')
-    return session.write(`${title} with revision #${wanted}\n${formatObject('yaml', revision.template)}`)
+    const template = target.info.kind === 'Deployment' ? addChangeCause(revision) : revision.template
+    return session.write(`${title} with revision #${wanted}\n${formatTemplate(template)}\n`)
   }
   const width = Math.max('REVISION'.length, ...revisions.map(({ number }) => String(number).length)) + 2
   const rows = revisions.map(
@@ -183,19 +205,25 @@ function* undo(session: Session, target: LiveTarget): Steps {
     if (target.info.kind !== 'Deployment') throw new CommandError('no last revision to roll back to')
     throw new CommandError(`no rollout history found for deployment "${target.name}"`)
   }
+  const { info, object } = target
+  const isDeployment = info.kind === 'Deployment'
+  if (dryRun === 'client') {
+    const prefix = isDeployment ? '' : 'will roll back to '
+    return printResult(session, info, object, prefix + formatTemplate(revision.template))
+  }
   if (isPaused(target))
     throw new CommandError(
       "you cannot rollback a paused deployment; resume it first with 'kubectl rollout resume' and try again",
     )
-  const { info, object } = target
-  if (deepEqual((object as Deployment).spec.template, revision.template))
+  const template = isDeployment ? removeTemplateHash(revision.template) : revision.template
+  if (deepEqual((object as Deployment).spec.template, template))
     return printResult(
       session,
       info,
       object,
       `skipped rollback (current template already matches revision ${revision.number})`,
     )
-  if (dryRun !== 'client') yield* session.request(buildRollback(target, revision))
+  yield* session.request(buildRollback(target, { ...revision, template }))
   printResult(session, info, object, 'rolled back')
 }
 

@@ -1,8 +1,9 @@
-/** `kubectl set image`, `set env` and `set resources` (kubectl/pkg/cmd/set). */
+/** `kubectl set image`, `set env`, `set resources` and `set selector` (kubectl/pkg/cmd/set). */
 
 import { compareStrings } from '#base/collections/compare'
 import type { ApiObject, ConfigMap, core } from '#protocol/objects'
-import { EDIT_FLAGS, editObjects, splitPairs, updatePodSpec } from '../editing.ts'
+import { EDIT_FLAGS, editObjects, splitPairs, updateField, updatePodSpec } from '../editing.ts'
+import { parseSelector } from '../selection.ts'
 import { CommandError, type Session, type Steps } from '../session.ts'
 import type { Verbs } from '../verb.ts'
 import { parseResourceList } from './arguments.ts'
@@ -55,6 +56,28 @@ export const setVerbs: Verbs = {
       }))
     },
   },
+  'set selector': {
+    description: 'Replaces the selector of a Service with `KEY=VALUE[,KEY=VALUE]`.',
+    example: 'set selector service/web app=web,version=green',
+    flags: ['all', 'filename', 'dryRun', 'output'],
+    run: setSelector,
+  },
+}
+
+function* setSelector(session: Session): Steps {
+  const text = session.operands.at(-1)
+  if (text === undefined) throw new CommandError('one selector is required')
+  const requirements = parseSelector(text)
+  // The parser gives `a=b` and `a in (b)` the same operator, but kubectl refuses the second.
+  const hasOnlyEqualities = !text.includes('(') && requirements.every(({ operator }) => operator === 'In')
+  if (!hasOnlyEqualities)
+    throw new CommandError('the selector of a Service can only have the form KEY=VALUE[,KEY=VALUE]')
+  const labels = requirements.map(({ key, values }) => [key, values[0]])
+  const selector = labels.length > 0 ? Object.fromEntries(labels) : undefined
+  yield* editObjects(session, { operands: session.operands.slice(0, -1) }, ({ info, object }) => {
+    if (info.name !== 'services') throw new CommandError('setting a selector is only supported for Services')
+    return { object: updateField(object, 'spec.selector', () => selector), operation: 'selector updated' }
+  })
 }
 
 /**

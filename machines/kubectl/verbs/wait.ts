@@ -82,7 +82,7 @@ function parseCondition(text: string): KubectlWaitCondition {
   if (keyword === 'delete' || keyword === 'create') return { for: keyword }
   const [, type, status = 'true'] = /^condition=([^=]+)(?:=(.*))?$/i.exec(text) ?? []
   if (type !== undefined) return { for: 'condition', type, status }
-  const [, braced, bare, quoted] = /^jsonpath=(?:\{(.+)\}|([^{=][^=]*))(?:=(.+))?$/i.exec(text) ?? []
+  const [, braced, bare, quoted] = /^jsonpath=(?:\{(.+)\}|([^{=](?:[^=]|==)*))(?:=(.+))?$/i.exec(text) ?? []
   const path = (braced ?? bare)?.replace(/^\.?/, '.')
   if (path === undefined)
     throw new CommandError(

@@ -15,7 +15,7 @@ export interface TrackedPod {
   readonly pod?: Pod
   /** Set once the pod has a `pod-resize` actor. */
   readonly wasResized?: true
-  /** Set once the pod's resources have been released. */
+  /** Set once the pod's containers have stopped. */
   readonly stopped?: true
   readonly removed: boolean
   /** A pod with the same name that starts once this pod has terminated. */
@@ -26,6 +26,7 @@ export interface PodManagerState {
   readonly extraSysctls?: readonly string[]
   /** Tracked pods, keyed by `namespace/name`. */
   readonly byKey: SortedMap<TrackedPod>
+  /** The total of `getHeldUsage` over all pods, against which new pods and resizes are admitted. */
   readonly used: PodResourceUsage
   /** The pods whose desired resources are not allocated yet. */
   readonly pendingResizes: readonly Pod[]
@@ -44,5 +45,12 @@ export const EMPTY_POD_MANAGER_STATE: PodManagerState = {
   isShuttingDown: false,
   runtimePods: SortedMap.of(),
 }
+
+/**
+ * Returns the resources and host ports that a pod keeps from other pods, if any. A force-deleted pod keeps none, although
+ * its containers may still run, because the scheduler has already given them away (`GetActivePods`, kubernetes#104824).
+ */
+export const getHeldUsage = ({ usage, stopped, removed }: TrackedPod): PodResourceUsage | undefined =>
+  stopped || removed ? undefined : usage
 
 export type PodManagerResult = readonly [PodManagerState, readonly Effect[]]

@@ -140,7 +140,10 @@ export function createProvidedPlaceholder(
  */
 export const isOnlyName = ({ object }: ManifestObject): boolean => object.kind === 'IngressClass'
 
-export const isBuiltInObject = (manifest: ManifestObject): boolean => BUILT_IN_OBJECT.test(getManifestId(manifest))
+export const isBuiltInObject = (manifest: ManifestObject): boolean => isBuiltInObjectId(getManifestId(manifest))
+
+/** Like `isBuiltInObject`, for an ID such as `ServiceAccount/shop/default`. */
+export const isBuiltInObjectId = (id: string): boolean => BUILT_IN_OBJECT.test(id)
 
 type WithData = ApiObject & Partial<Record<'data' | 'binaryData' | 'stringData', object>>
 export const getKeys = ({ data, binaryData, stringData }: WithData) =>

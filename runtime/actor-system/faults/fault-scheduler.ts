@@ -12,7 +12,7 @@ export interface FaultScheduler<System> {
   /** Called after a step of the actor `parent`, or an operation, in which an actor started. */
   onActorStart(system: System, parent?: string): void
   onHostRemoved(system: System, host: string): void
-  /** Called for each message that crosses no link, while `ActorSystemState.interceptsMessages` is set. */
+  /** Called for each message or stream event that crosses no link, while `ActorSystemState.interceptsMessages` is set. */
   onLocalMessage(system: System, item: EventQueueItem): void
   /** Called before a timer is delivered, while `ActorSystemState.interceptsMessages` is set. It may have been cancelled. */
   onTimer(system: System, item: EventQueueItem): void

@@ -19,7 +19,7 @@ import { resolveContainerPort } from '#machines/node/kubelet/pod/start-container
 import { findMissingObjects } from '#manifests/placeholders'
 import { getManifestId } from '#manifests/source-position'
 import { withVariableHint } from '#manifests/variables'
-import { type Event, isTerminating, type Pod } from '#protocol/objects'
+import { type core, type Event, isTerminating, type Pod } from '#protocol/objects'
 import { listContainers } from '../queries/pod-templates.ts'
 import { describeProgramCrash, toContainerAddress } from '../queries/programs.ts'
 import { getObjectCondition } from '../queries/views.ts'
@@ -147,10 +147,18 @@ function describeVolumeNodes(reader: DiagnosisReader, pod: Pod, claimName: strin
   const names = nodes.filter((node) => matchesNodeSelectorTerms(terms, node)).map(({ metadata }) => metadata.name)
   if (names.length === nodes.length) return []
   const subject = `the volume of ${formatName(claim)}`
-  if (names.length === 0) return [`${subject} can be used on no node`]
+  if (names.length === 0) {
+    const alternatives = terms.map(({ matchExpressions = [], matchFields = [] }) =>
+      [...matchExpressions, ...matchFields].map(formatNodeRequirement).join(' and '),
+    )
+    return [`${subject} can be used on no node: it needs a node with ${alternatives.join(', or with ')}`]
+  }
   const places = names.length > MAX_LISTED_NODES ? `${names.length} of ${nodes.length} nodes` : names.join(', ')
   return [`${subject} can be used only on ${places}`]
 }
+
+const formatNodeRequirement = ({ key, operator, values }: core.NodeSelectorRequirement): string =>
+  `${key} ${operator}${values ? ` (${values.join(', ')})` : ''}`
 
 /** Suggests the `cloud` option if a volume of the default node-local class has kept the pod off a node. */
 function adviseOnLocalVolumes(reader: DiagnosisReader, pod: Pod, schedulerMessage: string): string[] {
@@ -179,7 +187,7 @@ function listConstraints({ spec }: Pod): string[] {
     ...(spec.nodeSelector === undefined ? [] : [`a node with ${formatLabels(spec.nodeSelector)}`]),
     ...nodeTerms
       .flatMap(({ matchExpressions = [] }) => matchExpressions)
-      .map(({ key, operator, values }) => `a node with ${key} ${operator}${values ? ` (${values.join(', ')})` : ''}`),
+      .map((requirement) => `a node with ${formatNodeRequirement(requirement)}`),
     ...formatTerms('pod affinity', podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     ...formatTerms('pod anti-affinity', podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     ...formatTerms('an even spread', spread),

@@ -23,6 +23,7 @@ import {
   type Service,
   type StatefulSet,
 } from '#protocol/objects'
+import { describeNearestRecord } from '../queries/nearest-record.ts'
 import { toContainerAddress } from '../queries/programs.ts'
 import type { ResourceTypes } from '../queries/resource-types.ts'
 import { isDeploymentRolledOut, isReady } from '../queries/views.ts'
@@ -338,14 +339,24 @@ function diagnoseConnection(
   return [
     { reason: 'ConnectionFailed', object: pod, awaited: service, destination, failure, message },
     ...diagnoseDestination(reader, pod, connection, [...dependents, pod]),
-    ...toDetails(pod, describeWrongSubdomain(reader, pod, connection)),
+    ...toDetails(pod, describeMissingRecord(reader, pod, connection)),
   ]
 }
 
-/** A name such as `db-0.db` has a record only if `db` is the pod's subdomain, which a StatefulSet's `serviceName` sets. */
-function describeWrongSubdomain(reader: DiagnosisReader, client: Pod, { destination, failure }: FailedConnection) {
+function describeMissingRecord(reader: DiagnosisReader, client: Pod, { destination, failure }: FailedConnection) {
   if (failure.hop !== 'dns' || failure.error !== 'unknown-host' || failure.faultId !== undefined) return undefined
-  const [hostname, subdomain, namespace = client.metadata.namespace] = destination.replace(/:\d+$/, '').split('.')
+  const host = destination.replace(/:\d+$/, '')
+  // A lookup that the server could not answer says nothing about the name.
+  const mayBeWrongName = !failure.isServerFailure
+  return (
+    describeWrongSubdomain(reader, client, host) ??
+    (mayBeWrongName ? describeNearestRecord(reader, host, client.metadata.namespace) : undefined)
+  )
+}
+
+/** A name such as `db-0.db` has a record only if `db` is the pod's subdomain, which a StatefulSet's `serviceName` sets. */
+function describeWrongSubdomain(reader: DiagnosisReader, client: Pod, host: string) {
+  const [hostname, subdomain, namespace = client.metadata.namespace] = host.split('.')
   const pod = reader.get('pods', hostname, namespace)
   if (pod === undefined || !subdomain || pod.spec.subdomain === subdomain) return undefined
   const owner = getController(pod)

@@ -103,7 +103,8 @@ export function adviseOnComponentName(name: ComponentName, instances: readonly A
   const given = getRole(resolved)
   if (!roles.includes(given) && BUILT_IN_ROLES.has(given)) return `${given} does not run here`
   const role = roles.includes(given) ? given : findSimilarRole(given, roles)
-  if (role === undefined) return listChoices(name, instances)
+  const isHost = instances.some((instance) => getAddressHost(instance) === name)
+  if (role === undefined || isHost) return listChoices(name, instances)
   if (!hasHost(name)) return `did you mean "${toShortName(role)}"?`
   const replicas = instances.filter((instance) => getRole(instance) === role)
   return `did you mean "${findNearestName(role + resolved.slice(given.length), replicas)}"?`

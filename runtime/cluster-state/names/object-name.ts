@@ -38,8 +38,8 @@ export type ObjectReference = string | NamedSummary | NamedObject
 /** The last argument of a call that takes the name of an object. */
 export interface NamespaceOptions {
   /**
-   * The object's namespace. The default is the cluster option `namespace`, or else `default`. It is ignored for a
-   * cluster-scoped object.
+   * The object's namespace. The default is that of `kubectl config set-context`, or else the cluster option
+   * `namespace`, or else `default`. It is ignored for a cluster-scoped object.
    */
   readonly namespace?: string | undefined
 }

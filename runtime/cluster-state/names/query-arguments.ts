@@ -5,9 +5,10 @@ import { parseOptions } from '#actor-model/options/parse'
 import { closedObject } from '#actor-model/options/schema'
 import { UsageError } from '#actor-model/options/usage-error'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { isBuiltInObjectId } from '#manifests/placeholders'
 import type { ApiObject, Event } from '#protocol/objects'
 import type { ObjectReader, ReadableCluster } from '../queries/object-reader.ts'
-import { getStoredObject } from '../queries/objects.ts'
+import { findRemovedObject, getStoredObject } from '../queries/objects.ts'
 import { getDefaultNamespace } from './default-namespace.ts'
 import { parseObjectOrNodeName } from './node-name.ts'
 import { FULL_NAME, isBareName, type ObjectName, parseObjectName } from './object-name.ts'
@@ -135,14 +136,44 @@ function rejectNamespaceAsName(call: string, kind: string, query: ObjectName, re
   const { resource, namespace, name } = query
   const { namespaced, plural, singular } = resource
   const isPlural = kind.toLowerCase().split('.')[0] === plural
-  if (!namespaced || !isPlural || !isStored(reader, 'namespaces', name)) return
+  // An object is often named after its own namespace, so `exists('deploy', 'shop')` is right in the namespace shop.
+  const mayMeanList = isPlural || (name !== namespace && isShortName(resource, kind))
+  if (!namespaced || !mayMeanList || !isStored(reader, 'namespaces', name)) return
+  if (!isPlural && findRemovedObject(reader.store, resource, `${namespace}/${name}`) !== undefined) return
   if (reader.find(resource, name, namespace) !== undefined) return
-  // The singular of `endpoints` is `endpoints`.
-  const oneObject = plural === singular ? `'${singular}/${name}'` : `'${singular}', '${name}'`
+  // If that namespace has no such objects, the answer is "none" for either meaning.
+  if (!isPlural && !hasCreatedObjects(reader, resource, name)) return
   throw new UsageError(
-    `${call}: there is no ${resource.kind} named "${name}", but there is such a namespace. For the ${plural} in that namespace, write ${call}('${kind}', { namespace: '${name}' }). For one ${resource.kind} that may be missing, write ${call}(${oneObject}).`,
+    `${call}: there is no ${resource.kind} named "${name}", but there is such a namespace. For the ${plural} in that namespace, write ${call}('${kind}', { namespace: '${name}' }). For one ${resource.kind} that may be missing, write ${call}('${singular}/${name}').`,
   )
 }
+
+/**
+ * Whether `exists(kind, name)`, which has found nothing, may be meant for the objects in the namespace `name`.
+ * As for `get`, the object must then exist at some time of the test.
+ */
+export function mayMeanNamespace(reader: ObjectReader, kind: unknown, query: ObjectName): boolean {
+  const { resource, namespace, name } = query
+  if (!resource.namespaced) return false
+  // An object is often named after its own namespace, so `exists('deployment', 'shop')` is right in the namespace shop.
+  if (name === namespace) return isShortName(resource, kind) && hasCreatedObjects(reader, resource, name)
+  if (reader.mirror !== undefined || !isStored(reader, 'namespaces', name)) return false
+  // A test may assert that the object is in its own namespace only.
+  const hasHadNamesake =
+    reader.list(resource).some(({ metadata }) => metadata.name === name) ||
+    findRemovedObject(reader.store, resource, `${name}/${name}`) !== undefined
+  return !hasHadNamesake && hasCreatedObjects(reader, resource, name)
+}
+
+/** Whether `kind` is a name such as `pvc`, which stands for one object as well as for several. */
+const isShortName = ({ shortNames }: ResourceInfo, kind: unknown): boolean =>
+  typeof kind === 'string' && shortNames.includes(kind.toLowerCase())
+
+/** Whether a namespace has objects of a resource, besides those that every namespace gets. */
+const hasCreatedObjects = (reader: ObjectReader, resource: ResourceInfo, namespace: string): boolean =>
+  reader
+    .list(resource, namespace)
+    .some(({ metadata }) => !isBuiltInObjectId(`${resource.kind}/${namespace}/${metadata.name}`))
 
 /** Unlike `reader.find`, this is not refused on a real cluster, and starts no watch there. */
 function isStored(reader: ObjectReader, resource: 'nodes' | 'namespaces', name: string): boolean {

@@ -1,5 +1,7 @@
 /** The one parser for the options that select objects. It has the selector syntax and the fields of the API server. */
+
 import * as v from 'valibot'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { parseOptions } from '#actor-model/options/parse'
 import { closedObject, expecting, stringOf } from '#actor-model/options/schema'
 import { UsageError } from '#actor-model/options/usage-error'
@@ -13,6 +15,7 @@ import {
   parseSelectionPredicate,
 } from '#machines/control-plane/kube-apiserver/watch-cache/selection-predicate'
 import type { ApiObject } from '#protocol/objects'
+import { findImpossibleField } from './impossible-fields.ts'
 
 /** Selectors as text, in the syntax of kubectl. An object must match both. */
 export interface SelectorOptions {
@@ -20,7 +23,7 @@ export interface SelectorOptions {
   readonly labelSelector?: string | undefined
   /**
    * As for `kubectl get --field-selector`, such as `'status.phase=Pending'`. A field that the API server does not
-   * support in selectors causes an error.
+   * support in selectors causes an error, and so does a value that the field cannot have.
    */
   readonly fieldSelector?: string | undefined
 }
@@ -40,6 +43,8 @@ export interface ObjectSelector {
   readonly labelSelector: string
   /** Both selectors, for a report: `app=web,status.phase=Pending`. */
   readonly text: string
+  /** The node and the namespace that the field selector requires, if any. */
+  readonly fieldNames: readonly { readonly resource: 'nodes' | 'namespaces'; readonly name: string }[]
   matches(object: ApiObject): boolean
   /** Ignores the field selector. */
   matchesLabels(object: ApiObject): boolean
@@ -105,7 +110,7 @@ export function parseSelection(call: string, resource: ResourceInfo, options: un
 export function rejectTextAsOptions(call: string, options: unknown): void {
   if (typeof options !== 'string') return
   const key = /[=!(]/.test(options) ? 'labelSelector' : 'namespace'
-  const problem = `${call}: expected options, but got the text "${options}".`
+  const problem = `${call}: expected options, but got the text "${abbreviateInput(options)}".`
   if (key === 'namespace' && options.includes('/'))
     throw new UsageError(
       `${problem} Write options such as { namespace: 'shop' }. For the pods of a workload, write cluster.deployment('web').pods.`,
@@ -116,7 +121,8 @@ export function rejectTextAsOptions(call: string, options: unknown): void {
 /**
  * Returns undefined if both selectors are missing or empty.
  *
- * @throws {UsageError} With the API server's message, if it would refuse a selector.
+ * @throws {UsageError} With the API server's message, if it would refuse a selector. Also for a field selector
+ *   that it would accept, but that has an impossible value.
  */
 export function parseSelector(
   call: string,
@@ -127,7 +133,9 @@ export function parseSelector(
   const selector = getCompiler(resource)(labelSelector)(fieldSelector)
   if (typeof selector !== 'string') return selector
   const isLabelSelectorValid = typeof getCompiler(resource)(labelSelector)('') !== 'string'
-  const option = isLabelSelectorValid ? `fieldSelector "${fieldSelector}"` : `labelSelector "${labelSelector}"`
+  const option = isLabelSelectorValid
+    ? `fieldSelector "${abbreviateInput(fieldSelector)}"`
+    : `labelSelector "${abbreviateInput(labelSelector)}"`
   throw new UsageError(`${call}: the ${option} is not valid for ${resource.name}: ${selector}`)
 }
 
@@ -151,7 +159,7 @@ function getCompiler(resource: SelectableResource): Compiler {
   return compiler
 }
 
-/** Returns the API server's message if a selector is invalid. */
+/** Returns a message if a selector is invalid. */
 function compileSelector(
   resource: SelectableResource,
   labelSelector: string,
@@ -159,8 +167,16 @@ function compileSelector(
 ): ObjectSelector | string {
   const predicate = parseSelectionPredicate({ options: { labelSelector, fieldSelector } }, resource)
   if (!isSelectionPredicate(predicate)) return predicate.message
+  const problem = findImpossibleField(resource.name, fieldSelector)
+  if (problem !== undefined) return problem
+  const fieldNames = predicate.fields.flatMap(({ field, value: name, equal }): ObjectSelector['fieldNames'] => {
+    if (!equal || name === '') return []
+    if (field === 'spec.nodeName') return [{ resource: 'nodes', name }]
+    return field === 'metadata.namespace' ? [{ resource: 'namespaces', name }] : []
+  })
   return {
     labelSelector,
+    fieldNames,
     text: [labelSelector, fieldSelector].filter((each) => each !== '').join(','),
     matches: (object) => matchesSelectionPredicate(predicate, object),
     matchesLabels: ({ metadata }) => matchesLabelRequirements(predicate.labels, metadata.labels),

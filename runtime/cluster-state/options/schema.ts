@@ -427,7 +427,7 @@ const clusterFieldsSchema = closedObject({
   /**
    * What happens when your manifests use a feature that is not simulated. With `'report'`, the default, the feature is
    * listed in `cluster.assumptions`. With `'error'`, `apply`, `run` and `runUntil` also throw an
-   * `UnmodelledFeatureError`.
+   * `UnmodelledFeatureError`, and so does the end of a scenario or of a model's path.
    */
   unmodelled: v.optional(oneOf(['report', 'error']), 'report'),
   /** Whether `createCluster` waits until all nodes are Ready. If false, it returns at power-on. Default true. */

@@ -7,6 +7,7 @@ import type { LoadBalancerTarget } from '#machines/cloud/provider/targets'
 import type { CloudInstance, CloudRoute } from '#protocol/cloud'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { reportOtherRead } from '#runtime/actor-system/handles/reads'
+import { isControlPlaneHost } from '../topology/control-planes.ts'
 import { readContext } from './actor-context.ts'
 import { createCheckedView, type ViewSource } from './checked-view.ts'
 
@@ -23,15 +24,21 @@ export interface CloudLoadBalancerView {
  * reading a field that has changed since the summary was made throws a `UsageError`.
  */
 export interface CloudView {
+  /** The instances of the workers, including stopped and failed ones. Deleted instances and control planes are left out. */
   readonly instances: readonly CloudInstance[]
   readonly loadBalancers: readonly CloudLoadBalancerView[]
   readonly routes: readonly CloudRoute[]
 }
 
+const isExistingWorker = ({ name, state }: CloudInstance): boolean => state !== 'deleted' && !isControlPlaneHost(name)
+
 export const createCloudView = (source: ViewSource): CloudView =>
   createCheckedView<CloudView>(source, {
     formatQuery: () => 'cluster.cloud',
-    read: ({ system }) => readCloud(system),
+    read({ system }) {
+      const cloud = readCloud(system)
+      return deepFreeze({ ...cloud, instances: cloud.instances.filter(isExistingWorker) })
+    },
     report({ system }, _view, field, list) {
       const { length } = list as readonly unknown[]
       reportOtherRead(system, `cloud ${field}`, () => `the cloud: ${field}.length = ${length}`)
@@ -39,6 +46,7 @@ export const createCloudView = (source: ViewSource): CloudView =>
     },
   })
 
+/** Unlike `cluster.cloud`, lists every instance that has ever existed. */
 export function readCloud(system: ActorSystem): CloudView {
   const resources = readContext(system, CLOUD_CONTROL_ADDRESS)?.resources
   if (resources === undefined) return { instances: [], loadBalancers: [], routes: [] }

@@ -16,6 +16,7 @@ import {
   type ViewWithActor,
 } from './object-view.ts'
 import { type ListedPodView, POD_LISTS, withPodLists } from './pod-view.ts'
+import { createUnexpectedlyEmptyList } from './reads.ts'
 import { isReady } from './views.ts'
 
 /**
@@ -83,7 +84,9 @@ export function listNodeViews(source: ListSource, options: ListOptions | undefin
   const nodes = source.queries.select('cluster.nodes', 'nodes', options) as Node[]
   const workers = nodes.filter((node) => isWorker(node, source.reader.mirror !== undefined))
   if (nodes.length > 0 && workers.length === 0) rejectSelectors(options)
-  return toViews(source, NODE_VIEW, workers)
+  // A selector may rightly leave no node, as that of a pool does once the pool has been removed.
+  const lacksWorkers = workers.length === 0 && !options?.labelSelector && !options?.fieldSelector
+  return lacksWorkers ? createUnexpectedlyEmptyList(() => 'cluster.nodes()') : toViews(source, NODE_VIEW, workers)
 }
 
 function rejectSelectors(options: ListOptions | undefined): void {

@@ -1,6 +1,7 @@
 /** Reads the last committed state of a cluster's objects, without API requests. */
 
 import type { ActorAddress, Address } from '#actor-model/contract'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { UsageError } from '#actor-model/options/usage-error'
 import { type ApiProfile, findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
@@ -158,7 +159,9 @@ export class ObjectReader {
     const { profile } = this
     const resourceInfo = findResourceByName(profile, resource) ?? findResourceByAlias(profile, resource)
     if (resourceInfo === undefined)
-      throw new UsageError(`unknown resource type "${resource}"; use for example pods or deployments.apps`)
+      throw new UsageError(
+        `unknown resource type "${abbreviateInput(resource)}"; use for example pods or deployments.apps`,
+      )
     return resourceInfo
   }
 

@@ -17,7 +17,13 @@ import {
   type ViewSource,
 } from './checked-view.ts'
 import type { ObjectMirror } from './object-mirror.ts'
-import { reportFieldRead, toQueryResult, toSummaryList, traceSummaryField } from './reads.ts'
+import {
+  createUnexpectedlyEmptyList,
+  reportFieldRead,
+  toQueryResult,
+  toSummaryList,
+  traceSummaryField,
+} from './reads.ts'
 
 /**
  * A summary of an object. A missing object has counts of 0, empty lists, and flags that are false. Every call that takes
@@ -93,6 +99,8 @@ export interface ViewKind<View extends AnyObjectView> {
   ): CommonFields & OwnFields<View>
   /** Whether the fields of a summary without an `object` are known all the same, and are not mere defaults. */
   isKnown?(fields: OwnFields<View>): boolean
+  /** Whether the object is a workload that should have pods now. */
+  wantsPods?(fields: ViewFields<View>): boolean
   /** Is called when a test reads a field. Returns the objects that explain its value, if there are several. */
   trackSources?(source: ViewSource, fields: ViewFields<View>, field: string): readonly ApiObject[] | undefined
   /** As in `ViewDefinition`. */
@@ -150,8 +158,11 @@ class ObjectViewDefinition implements ViewDefinition<Fields> {
     const sources = kind.trackSources?.(source, fields, field)
     const target = { resource: kind.resource, namespace, name, isKnown, sources }
     const result = reportFieldRead(source.system, { target, field, value })
-    if (listedKind !== undefined) return toViews(source, listedKind, result as ApiObject[])
-    return field === 'taints' ? traceSummaryField(object, field, result) : result
+    if (listedKind === undefined) return field === 'taints' ? traceSummaryField(object, field, result) : result
+    const objects = result as ApiObject[]
+    if (objects.length === 0 && kind.wantsPods?.(fields))
+      return createUnexpectedlyEmptyList(() => `${this.formatQuery()}.${field}`)
+    return toViews(source, listedKind, objects)
   }
 
   outlasts(field: string, earlier: Fields, present: Fields): boolean {

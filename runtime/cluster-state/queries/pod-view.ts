@@ -9,6 +9,7 @@ import { isPodActive } from '#client/controller/pod-utils'
 import type { podWorkerMachine } from '#machines/node/kubelet/pod-worker'
 import { type core, objectKey, type Pod } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { getEvaluation } from '#runtime/actor-system/handles/reads'
 import { requireUnchangedPart, type ViewOf, type ViewSource } from './checked-view.ts'
 import { ObjectReader } from './object-reader.ts'
 import {
@@ -54,7 +55,8 @@ export interface PodView extends NamespacedView<Pod>, ViewWithActor<typeof podWo
   readonly restarts: number
   /**
    * Returns the status of one container: a regular or init container, a sidecar or an ephemeral container. It is
-   * undefined if the pod does not exist, or if its kubelet has not reported the container yet.
+   * undefined if the pod does not exist, or if its kubelet has not reported the container yet. Like a summary, the
+   * result does not update, and reading a field that has changed since throws a `UsageError`.
    *
    * @throws {UsageError} When the pod has no such container, or the status has changed since you queried the pod.
    * @example
@@ -109,9 +111,22 @@ const CONTAINER_CURES: MemberCures = {
 const containerGuard = {}
 refuseMembers(containerGuard, 'the ContainerStatus from container(name)', CONTAINER_CURES)
 
-/** The guard cannot be the status's prototype: the status is shared, and strict comparisons include prototypes. */
-const CONTAINER_HANDLER: ProxyHandler<core.ContainerStatus> = {
-  get: (status, field) => Reflect.get(Object.hasOwn(CONTAINER_CURES, field) ? containerGuard : status, field),
+/** Like a summary, the status refuses the fields that it lacks, and those that have changed since it was read. */
+function guardContainerStatus(view: ViewOf<Pod>, status: core.ContainerStatus, name: string): core.ContainerStatus {
+  const evaluation = getEvaluation()
+  return new Proxy(status, {
+    get(_, field) {
+      // The guard cannot be the status's prototype: the status is shared, and strict comparisons include prototypes.
+      if (Object.hasOwn(CONTAINER_CURES, field)) return Reflect.get(containerGuard, field)
+      const mayChange = typeof field === 'string' && field !== 'name' && !(field in Object.prototype)
+      const isOfThisEvaluation = evaluation !== undefined && evaluation === getEvaluation()
+      if (mayChange && !isOfThisEvaluation) {
+        const readField = (pod: Pod | undefined): unknown => Reflect.get(findContainerStatus(pod, name) ?? {}, field)
+        requireUnchangedPart(view, `"${field}" of the container ${name}`, readField)
+      }
+      return Reflect.get(status, field)
+    },
+  })
 }
 
 function readContainer(view: ViewOf<Pod>, name: string): core.ContainerStatus | undefined {
@@ -120,7 +135,7 @@ function readContainer(view: ViewOf<Pod>, name: string): core.ContainerStatus | 
   if (present !== undefined) requireContainer(present, name)
   // The read goes through the view, so that a failure shows the fields that a condition has used.
   const status = findStatus(view.object)
-  return status && new Proxy(status, CONTAINER_HANDLER)
+  return status && guardContainerStatus(view, status, name)
 }
 
 function readPod(

@@ -280,6 +280,15 @@ export class ReadLog implements ObjectReadListener {
     return [...this.describeReads(), ...addLabel('Autoscaler', scaling)]
   }
 
+  /** Repeats the last evaluation for another listener, unless that could advance time or reach a real cluster. */
+  protected repeatEvaluation(listener: ObjectReadListener): void {
+    try {
+      if (this.lastEvaluation !== undefined) withReadListener(listener, this.lastEvaluation)
+    } catch {
+      // The listener has seen the reads before the exception, which the evaluation itself has already reported.
+    }
+  }
+
   /** Nothing in a Node shows why it still exists, and nothing at all why another is missing. */
   private describeClusterAutoscaler(): string[] {
     const { reader } = this

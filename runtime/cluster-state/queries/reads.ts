@@ -85,6 +85,8 @@ export interface ObjectReadListener extends ReadListener {
   readonly replaceField?: (object: ApiObject, field: string, value: unknown) => unknown
   onFieldRead?(read: FieldRead): void
   onObjectRead?(read: ObjectRead): void
+  /** `every` was called on an empty list that should have items. `list` names that list, for a warning. */
+  onEmptyEvery?(list: string): void
   onCall?(call: CallRead): void
   onCounterRead?(address: string, counter: TrafficCounter): void
   /** The outcome of requests was read, whether or not any has failed. It follows the other reports of the same read. */
@@ -135,14 +137,25 @@ export function reportFieldRead(system: object, read: FieldRead): unknown {
   listener.onFieldRead?.(read)
   if (!isEvaluatingCondition()) return value
   if (read.readyWorkloads && listener.countsAsUnready?.(read.readyWorkloads)) return false
-  if (!target.isKnown && Array.isArray(value) && value.length === 0) return createEmptyList(listener, read)
+  if (!target.isKnown && Array.isArray(value) && value.length === 0) return createMissingList(listener, read)
   return field === 'object' ? toQueryResult(value) : value
 }
 
 /** `every` is true only because the list is empty, so it is reported as a read of a count of 0. */
-function createEmptyList(listener: ObjectReadListener, read: FieldRead): unknown[] {
+const createMissingList = (listener: ObjectReadListener, read: FieldRead): never[] =>
+  createEmptyList(() => listener.onFieldRead?.({ ...read, field: `${read.field}.length`, value: 0 }))
+
+/** Returns an empty list in place of one that should have items. The running condition learns of a call of `every`, also after `map`. */
+export function createUnexpectedlyEmptyList(describe: () => string): never[] {
+  const listener: ObjectReadListener | undefined = getEvaluation()?.listener
+  if (listener?.onEmptyEvery === undefined) return []
+  const list = createEmptyList(() => listener.onEmptyEvery?.(describe()))
+  return Object.defineProperty(list, 'map', { value: () => createUnexpectedlyEmptyList(describe) })
+}
+
+function createEmptyList(onEvery: () => void): never[] {
   const every = (): boolean => {
-    listener.onFieldRead?.({ ...read, field: `${read.field}.length`, value: 0 })
+    onEvery()
     return true
   }
   return Object.defineProperty([], 'every', { value: every })

@@ -177,7 +177,7 @@ function defineReplicatedView<T extends ReplicatedWorkload, M extends AnyStateMa
   const resource = method.toLowerCase()
   const summarize: ViewKind<ReplicatedView<T, M>>['summarize'] = (source, queried, common) =>
     withWorkloadFields(summarizeReplicas(queried.object, common), source, resource, queried)
-  return { method, resource, lists: POD_LISTS, summarize }
+  return { method, resource, lists: POD_LISTS, summarize, wantsPods: ({ desiredReplicas }) => desiredReplicas > 0 }
 }
 
 export const DEPLOYMENT_VIEW = defineReplicatedView<Deployment, typeof deploymentMachine>('deployment')
@@ -197,6 +197,10 @@ export const JOB_VIEW: ViewKind<JobView> = {
   },
   // An expired Job has no object, and only a finished Job expires.
   isKnown: ({ finished }) => finished,
+  wantsPods: ({ object, active, succeeded, failed, finished }) => {
+    const hasHadPod = active + succeeded + failed > 0
+    return object !== undefined && !hasHadPod && !finished && !object.spec.suspend && object.spec.parallelism !== 0
+  },
 }
 
 /** Like the pods of a deleted workload, the Jobs of a deleted CronJob are listed until they are gone. */

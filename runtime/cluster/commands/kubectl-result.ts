@@ -114,7 +114,9 @@ export class KubectlError extends Error {
    * @param redact Removes Secret values from the message. `result` keeps them.
    */
   constructor(title: string, result: KubectlResult, redact: (text: string) => string = getRedactor().redactText) {
-    super(redact(formatCommandFailure(title, result)), { cause: selectMainFailure(result.failures) })
+    // The title is redacted first, because the filter would miss a part of a Secret value.
+    const firstLine = redact(title).replace(/\n.*/s, ' …')
+    super(redact(formatCommandFailure(firstLine, result)), { cause: selectMainFailure(result.failures) })
     this.result = result
     this.exitCode = result.exitCode
     this.stderr = result.stderr

@@ -17,7 +17,7 @@ import { isConflict, isNotFound } from '#client/errors'
 import { INGRESSES } from '#machines/addons/ingress/routing'
 import { notifyStorageWriteListeners } from '#machines/control-plane/kube-apiserver/storage/write-listeners'
 import { CommandLineError, parseCommandLine } from '#machines/kubectl/command-line'
-import { readKubeconfig } from '#machines/kubectl/kubeconfig'
+import { getKubeconfigRevision } from '#machines/kubectl/kubeconfig'
 import { findApiRequest, isAwaitingProcess } from '#machines/kubectl/kubectl'
 import { appendFailure, appendOutput, toApiFailure, toConnectionFailure } from '#machines/kubectl/output'
 import { listSentSecrets } from '#machines/kubectl/secret-data'
@@ -36,6 +36,7 @@ import type { ApiObject, Deployment } from '#protocol/objects'
 import { assertMayAct } from '#runtime/actor-system/engines/reentry'
 import { rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
 import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
+import { findImpossibleField } from '#runtime/cluster-state/names/impossible-fields'
 import { parseSelector } from '#runtime/cluster-state/names/selection'
 import { type CallRead, reportCall } from '#runtime/cluster-state/queries/reads'
 import { getRedactor, listRequestSecrets } from '#runtime/inspection/redaction/cluster-redactor'
@@ -99,13 +100,12 @@ export class KubectlRunner {
 
   /** The namespace of the context: that of `config set-context`, else the cluster option `namespace`, else `default`. */
   get namespace(): string {
-    const { system } = this.cluster
-    return readKubeconfig(system.notes).namespace ?? getDefaultNamespace(system)
+    return getDefaultNamespace(this.cluster.system)
   }
 
   /** Gives a user's command line the namespace of the context. The simulator's own commands do not depend on it. */
   withContext(line: KubectlCommandLine): KubectlCommandLine {
-    const { revision } = readKubeconfig(this.cluster.system.notes)
+    const revision = getKubeconfigRevision(this.cluster.system.notes)
     if (revision >= MAX_DIAGNOSTIC_NOTES_PER_TOPIC && parseCommandLine(line.argv).flags.current)
       throw new CommandLineError(
         `a test can run "kubectl config set-context" at most ${revision} times; use --namespace`,
@@ -158,6 +158,7 @@ export class KubectlRunner {
       const warning = `"${getTitle(command)}" selected no object, so it checked nothing`
       this.recordWarnings('kubectl', name, [warning])
     }
+    if (flags.fieldSelector !== undefined) this.warnOfImpossibleField(name, flags.fieldSelector, requests)
     if (!verb.isCheck && !verb.isReadOnly) this.recordSelection(command, result, requests)
     // A drain checks its own effect, so the check counts as coming after it.
     if (isCheck && !isVacuous) this.cluster.clock.checkedWaits++
@@ -224,6 +225,14 @@ export class KubectlRunner {
       return result
     } finally {
       if (findProgress() !== undefined) transport.stop(commandId)
+    }
+  }
+
+  /** kubectl accepts `--field-selector status.phase=pending`, so the command is not refused as a query would be. */
+  private warnOfImpossibleField(verb: string, fieldSelector: string, requests: Iterable<AdminRequest>): void {
+    for (const { resource } of requests) {
+      const problem = findImpossibleField(resource, fieldSelector)
+      if (problem !== undefined) this.recordWarnings('kubectl', verb, [`in the field selector, ${problem}`])
     }
   }
 
@@ -473,6 +482,7 @@ const EMPTY_OUTPUTS = ['', 'No resources found\n']
 /** Whether a request names an object, or is a list that has an item now. */
 function findsObject(reader: RunnerTarget['reader'], { verb, resource, namespace, options }: AdminRequest): boolean {
   if (verb !== 'list') return true
+  if (findImpossibleField(resource, options?.fieldSelector ?? '') !== undefined) return false
   const selector = parseSelector('kubectl', reader.resolve(resource), options ?? {})
   return reader.list(resource, namespace).some((object) => selector?.matches(object) ?? true)
 }

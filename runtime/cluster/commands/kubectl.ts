@@ -4,6 +4,7 @@
  * `kubectl('scale deployment/web --replicas=3')`. `KubectlRunner` then runs the command.
  */
 
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { rejectExtraArguments } from '#actor-model/options/arguments'
 import type { Duration, DurationText } from '#actor-model/options/duration'
 import { refuseUnknownMembers } from '#actor-model/options/members'
@@ -283,7 +284,7 @@ function describeArgument(value: unknown): string {
   if (Array.isArray(value)) return 'a list'
   if (isRecord(value)) return 'an object'
   if (typeof value !== 'string') return String(value)
-  return /[:=]/.test(value) ? 'this string' : JSON.stringify(value)
+  return /[:=]/.test(value) ? 'this string' : JSON.stringify(abbreviateInput(value))
 }
 
 function requireOptions<Options>(options: Options): Options {
@@ -311,7 +312,10 @@ function formatPairs(pairs: KeyValues): string[] {
   if (!isRecord(pairs))
     throw new CommandLineError(`expected an object of keys and values, not ${describeArgument(pairs)}`)
   return Object.entries(pairs).map(([key, value]) => {
-    if (/^-|=/.test(key)) throw new CommandLineError(`"${key}" is not a valid key`)
+    if (/^-|=/.test(key))
+      throw new CommandLineError(
+        `"${abbreviateInput(key)}" is not a valid key: a key cannot begin with "-" or contain "=". Write { tier: 'web' } to set a key, or { tier: null } to remove it`,
+      )
     if (value !== null && typeof value !== 'string')
       throw new CommandLineError(`the value of "${key}" must be a string, not ${describeArgument(value)}`)
     return value === null ? `${key}-` : `${key}=${value}`

@@ -14,7 +14,10 @@ import { toOperand } from './operands.ts'
 
 /** The options of `cluster.exec`, which say in which container the command runs. */
 export interface ContainerOptions extends LimitOptions {
-  /** The pod's namespace. Default: the cluster option `namespace`, or else `default`. */
+  /**
+   * The pod's namespace.
+   * Default: that of `kubectl config set-context`, or else the cluster option `namespace`, or else `default`.
+   */
   readonly namespace?: string | undefined
   /**
    * The container's name. The default is the container in the pod's `kubectl.kubernetes.io/default-container`

@@ -10,7 +10,7 @@ import { listSentSecrets } from '#machines/kubectl/secret-data'
 import { getChildCommandAddress, type KubectlCommandLine, type KubectlFinished } from '#protocol/kubectl'
 import { withLogicKind } from '#runtime/actor-system/engines/xstate/actor-kind'
 import { findNotes } from '#runtime/actor-system/statechart/xstate-internals'
-import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
+import { getClusterNamespace } from '#runtime/cluster-state/names/default-namespace'
 import type { Manifests } from '#runtime/cluster-state/queries/resource-types'
 import { getRedactor } from '#runtime/inspection/redaction/cluster-redactor'
 import { redactCommandLine } from '#runtime/inspection/redaction/redact-command-line'
@@ -35,7 +35,8 @@ type CommandSnapshot = Snapshot<string> & { readonly command: KubectlCommandLine
  * the command.
  *
  * The command's requests are sent from the machine's host as the user `orrery:actor`, who has all permissions. They are
- * not retried. The default namespace is the cluster option `namespace`, or else `default`.
+ * not retried. The default namespace is the cluster option `namespace`, or else `default`. A test's
+ * `kubectl config set-context` does not change it.
  *
  * @throws {UsageError} From the call that advances time, when the command is malformed or not simulated, reads a file,
  *   follows logs or changes, or changes the kubeconfig.
@@ -91,7 +92,7 @@ function parseInput(scope: AnyActorScope, input: RunKubectlInput): KubectlComman
 
 function withClusterNamespace(scope: AnyActorScope, command: KubectlCommandLine): KubectlCommandLine {
   const notes = findNotes(scope)
-  const namespace = notes && getDefaultNamespace({ notes })
+  const namespace = notes && getClusterNamespace({ notes })
   return namespace === undefined || namespace === 'default' ? command : { ...command, namespace }
 }
 

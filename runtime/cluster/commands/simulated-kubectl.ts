@@ -2,7 +2,7 @@
 
 import { type Address, type CallLostEvent, describeActor } from '#actor-model/contract'
 import type { Progress } from '#machines/kubectl/execution'
-import { readKubeconfig } from '#machines/kubectl/kubeconfig'
+import { getKubeconfigRevision } from '#machines/kubectl/kubeconfig'
 import { appendOutput, NO_OUTPUT } from '#machines/kubectl/output'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import {
@@ -92,7 +92,7 @@ export function toStartOperation(
   command: KubectlCommand,
   awaitsRetry: boolean,
 ): ExternalOperation {
-  const { revision } = readKubeconfig(system.notes)
+  const revision = getKubeconfigRevision(system.notes)
   const input: KubectlInput = {
     apiserver: getControlPlaneEndpoint(options),
     user: ADMIN_USER,

@@ -18,7 +18,7 @@ const checkSectionSchema: v.GenericSchema<CheckSettings> = checkSettingsSchema
 const fileSchema = closedObject({
   /** Thresholds and suppressions for `orrery check` on manifests. */
   check: v.exactOptional(checkSectionSchema),
-  /** Makes the warnings of `orrery run` and `orrery test` fail, or turns them off, by their IDs or `*`. */
+  /** Makes the warnings of `orrery run`, `test` and `check` fail, or turns them off, by their IDs or `*`. */
   warnings: v.exactOptional(warningLevelsSchema),
   /** In a JSON file, the path of the JSON Schema, for editors. */
   $schema: v.exactOptional(stringSchema),

@@ -50,8 +50,15 @@ export const WARNINGS = {
   'wrong-namespace': {
     group: 'Conditions',
     meaning:
-      'A condition listed objects in a namespace that never had any of that kind, while another namespace did. A check such as `every(…)` is true for an empty list, so the condition may have checked nothing.',
-    cure: "Pass the right namespace to the query, as in `c.pods({ namespace: 'shop' })`.",
+      'A condition or an assertion listed objects in a namespace that never had any of that kind, while another namespace did. A check such as `every(…)` is true for an empty list, so it may have checked nothing.',
+    cure: "Pass the right namespace to the query, as in `c.pods({ namespace: 'shop' })`. To assert that a namespace has no such object, use `exists` or the `length` of the whole list.",
+    subject: CONDITION,
+  },
+  'empty-list': {
+    group: 'Conditions',
+    meaning:
+      "An `eventually` condition, or the condition of a model's state, ended on `every(…)` over an empty `nodes()`, or over the empty pods of a workload that wants some. `every` is true for an empty list, so the condition may have checked nothing.",
+    cure: 'Also require an item, as in `pods.length > 0 && pods.every(…)`. If the list may be empty, write `pods.length === 0 || pods.every(…)`.',
     subject: CONDITION,
   },
   'cumulative-traffic': {
@@ -71,7 +78,7 @@ export const WARNINGS = {
   'stale-status': {
     group: 'Conditions',
     meaning:
-      'An `always` condition read the status of an object while nothing was updating it, for example because the control plane was down. A Deployment then keeps its last status, and can look available although its pods are gone.',
+      'An `always` condition read the status of an object while nothing was updating it, for example because the control plane was down. A Deployment then keeps its last status, and can look available although its pods are gone. An assertion gets this warning if the controller of a workload is stopped, and the status counts more ready pods than there are.',
     cure: 'End the fault before the test ends, or check requests from `traffic()` in place of a status.',
     subject: CONDITION,
   },
@@ -371,8 +378,8 @@ export const WARNINGS = {
   'unmatched-name': {
     group: 'Operators',
     meaning:
-      'Your model queried an object that never existed on one of its paths. With `--operator`, each path is judged alone, so the test cannot tell a misspelt name from an object that another path creates.',
-    cure: 'Correct the name. If another path creates the object, turn the warning off.',
+      'A label selector in `fromWatch` or `client.list` never matched, and looks like a misspelling of a label that objects had. Or your model ran with `--operator`, and queried an object that never existed on one of its paths. There, each path is judged alone, so the test cannot tell a misspelt name from an object that another path creates.',
+    cure: 'Correct the selector or the name. If another path creates the object, turn the warning off.',
   },
 
   'skipped-tests': {

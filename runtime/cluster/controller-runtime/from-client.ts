@@ -35,6 +35,7 @@ import {
 import { throwFatalError } from '#runtime/actor-system/engines/xstate/step'
 import { getRootAddress } from '#runtime/actor-system/handles/spawned'
 import { assertSynchronousResult, isProgrammingError } from '#runtime/cluster-state/condition'
+import type { AccessLog } from '#runtime/cluster-state/diagnosis/missed-changes'
 import { createExternalClient } from '#runtime/cluster-state/external-systems/client'
 import { assertExternalSystem, describeMissingSystem } from '#runtime/cluster-state/external-systems/state'
 import { getRole } from '#runtime/cluster-state/names/component-name'
@@ -184,7 +185,9 @@ function advance<Output, Input>(
     if (response === undefined) throw SUSPENDED
     return response
   }
+  const accessLog: AccessLog = { reads: [], writes: [] }
   const client = createControllerClient({
+    accessLog,
     profile: getProfile(history),
     caches: {},
     fieldManager: getRole(scope.sessionId),
@@ -218,7 +221,10 @@ function advance<Output, Input>(
     const reason = `the function makes more than ${MAX_REQUESTS} requests, the last being "${describeRequest(excess)}". Wait with fromWatch instead of polling, and divide long work among several calls.`
     throw createRefusal('fromClient', scope, reason)
   }
-  return isSuspended() ? { ...history, requests, status: 'active', output: undefined, error: undefined } : end
+  if (isSuspended()) return { ...history, requests, status: 'active', output: undefined, error: undefined }
+  // The test looks for a misspelt selector among the lists that were empty.
+  const emptyLists = accessLog.reads.filter(({ labelSelector, objects }) => labelSelector && objects.length === 0)
+  return { ...end, ...(emptyLists.length > 0 && { emptyLists }) }
 }
 
 /** A misuse gives no verdict. An error such as a `TypeError` may depend on the cluster's state, so it fails the test. */

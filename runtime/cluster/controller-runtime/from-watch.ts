@@ -20,6 +20,7 @@ import { getChildReflectorAddress, type InformerCacheChanged, type InitialListFa
 import type { ApiObject } from '#protocol/objects'
 import { withLogicKind } from '#runtime/actor-system/engines/xstate/actor-kind'
 import { freezePayload } from '#runtime/actor-system/handles/freeze'
+import { findImpossibleField } from '#runtime/cluster-state/names/impossible-fields'
 import { SELECTOR_CURES, type SelectorOptions, selectorEntries } from '#runtime/cluster-state/names/selection'
 import type { ResourceTypes } from '#runtime/cluster-state/queries/resource-types'
 import type { WatchEvent } from '#runtime/cluster-state/queries/watch'
@@ -119,6 +120,9 @@ function parseFilter(resource: string, input: unknown, scope: AnyActorScope): Wa
   } catch (cause) {
     throw createRefusal('fromWatch', scope, getErrorMessage(cause), { cause })
   }
+  const problem = findImpossibleField(resource, filter.fieldSelector ?? '')
+  if (problem !== undefined)
+    throw createRefusal('fromWatch', scope, `the fieldSelector is not valid for ${resource}: ${problem}`)
   if (filter.namespace) assertNamespaced(getNewestApiProfile(), resource, scope)
   return filter
 }

@@ -19,7 +19,7 @@ import { type Duration, formatSimulatedTime, toMilliseconds } from '#actor-model
 import { UsageError } from '#actor-model/options/usage-error'
 import { formatDuration } from '#base/time/duration'
 import { formatRfc3339 } from '#base/time/time'
-import type { HookEvent } from '#manifests/hooks'
+import { type HookEvent, hasDeletePolicy } from '#manifests/hooks'
 import { readUnvalidatedManifests } from '#manifests/manifests'
 import { listGeneratedSecrets } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
@@ -163,7 +163,8 @@ export class HelmSession {
       executeHooks(this.cluster, hooks, event, this.timeout, runner)
     } catch (error) {
       if (!(error instanceof HookFailedError)) throw error
-      const { details, blocker } = runner
+      const { blocker } = runner
+      const details = [...runner.leftover, ...runner.details]
       throw new ReleaseError(`${error.object}: ${error.summary}`, { reason: error.reason, details, blocker })
     }
   }
@@ -386,6 +387,8 @@ class ReleaseHookRunner implements HookRunner {
   /** What held up the hook that has failed, and its earlier runs. A delete policy may have removed it since. */
   details: readonly string[] = []
   blocker: Blocker | undefined
+  /** A line about the object of the current hook, if an earlier command has left it behind. */
+  leftover: readonly string[] = []
   /** The hook that was created last. */
   private current: ManifestObject | undefined
   /** Finds the generated fault that has hit the current run of the current hook. */
@@ -426,6 +429,7 @@ class ReleaseHookRunner implements HookRunner {
     const { session } = this
     const { record, annotations } = this.origins.get(hook.source) as HookOrigin
     this.current = hook
+    this.leftover = describeLeftoverHook(session.cluster, withNamespace(hook, session))
     this.findFault = watchHookFaults(session.cluster, hook)
     record.last_run = { started_at: session.timestamp, phase: 'Running' }
     session.storage.tryUpdate(this.release)
@@ -437,7 +441,7 @@ class ReleaseHookRunner implements HookRunner {
     if (error === undefined) return
     this.recordEnd(hook, 'Failed')
     // Admission rejects a Pod whose ServiceAccount is missing.
-    const details = error.reason === 'Forbidden' ? this.describeLateObjects(hook) : error.details
+    const details = error.reason === 'Forbidden' ? this.describeLateObjects(hook) : [...this.leftover, ...error.details]
     throw new ReleaseError(`cannot create the hook ${getManifestId(hook)}: ${error.message}`, { ...error, details })
   }
 
@@ -517,4 +521,15 @@ function withNamespace(hook: ManifestObject, { client, command }: HelmSession): 
   const { object } = hook
   if (object.metadata.namespace || !client.resolve(object).namespaced) return hook
   return { ...hook, object: { ...object, metadata: { ...object.metadata, namespace: command.namespace } } }
+}
+
+/** Describes the object of an earlier run of a hook, if the hook's delete policy does not make Helm replace it. */
+function describeLeftoverHook(cluster: InstallTarget, hook: ManifestObject): string[] {
+  const policy = hook.object.metadata.annotations?.['helm.sh/hook-delete-policy']
+  if (policy === undefined || hasDeletePolicy(hook, 'before-hook-creation')) return []
+  const live = findLive(cluster, hook)
+  if (live?.metadata.annotations?.['helm.sh/hook'] === undefined || live.metadata.deletionTimestamp) return []
+  return [
+    `${getManifestId(hook)} is left over from an earlier run of this hook, and its helm.sh/hook-delete-policy "${policy}" does not replace it. Add before-hook-creation to the policy, or delete the ${live.kind}.`,
+  ]
 }

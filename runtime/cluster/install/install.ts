@@ -23,7 +23,10 @@ import { awaitUsable, findLive, type InstallTarget, isPlaceholder } from './targ
 export interface ApplyOptions {
   /** The file name to show in error messages. */
   readonly file?: string | undefined
-  /** The namespace of objects that name none. It is created if necessary. Default: the cluster's `namespace`. */
+  /**
+   * The namespace of objects that name none. It is created if necessary.
+   * Default: that of `kubectl config set-context`, or else the cluster option `namespace`, or else `default`.
+   */
   readonly namespace?: string | undefined
   /**
    * Whether to create placeholders for objects that your manifests refer to, but that neither they nor the cluster

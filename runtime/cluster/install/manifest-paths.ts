@@ -1,5 +1,6 @@
 /** Tells the paths that `apply` is given from YAML text, and has the entry point for Node.js read them. */
 
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ApiProfile } from '#api/schema/schema'
 import type { ManifestText } from '#manifests/manifests'
@@ -59,6 +60,6 @@ export function groupPathsAndTexts(list: readonly unknown[], file: string): read
 export const readManifestPaths: ManifestReader = (paths, profile, namespace) => {
   if (installedReader !== undefined) return installedReader(paths, profile, namespace)
   throw new UsageError(
-    `"${paths[0]}" is a path, and only Node.js has files. In a browser, pass the manifests as YAML text or as objects.`,
+    `"${abbreviateInput(paths[0])}" is a path, and only Node.js has files. In a browser, pass the manifests as YAML text or as objects.`,
   )
 }

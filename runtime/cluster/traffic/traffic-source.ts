@@ -43,6 +43,7 @@ import { formatObjectName, type NamespaceOptions, type ObjectReference } from '#
 import type { ListOptions } from '#runtime/cluster-state/names/selection'
 import { PreconditionError } from '#runtime/cluster-state/precondition'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
+import { describeNearestRecord } from '#runtime/cluster-state/queries/nearest-record'
 import { createLister, type ObjectReader, type ReadableCluster } from '#runtime/cluster-state/queries/object-reader'
 import { isReady } from '#runtime/cluster-state/queries/views'
 import { listHostsWithNetwork, listTrafficSources } from '#runtime/cluster-state/topology/node-membership'
@@ -99,7 +100,8 @@ export function resolveTrafficSource(
   if (from === undefined) {
     if (listHostsWithNetwork(cluster.system).length === 0)
       throw new PreconditionError('no node can send the request, because each one is powered off, booting or fake')
-    const wrongHostHint = adviseOnRuleWithoutHost(cluster.reader, url)
+    const wrongHostHint =
+      adviseOnRuleWithoutHost(cluster.reader, url) ?? describeNearestRecord(cluster.reader, url.host, namespace)
     return { ...inside, nodeRole: 'client', sources: listTrafficSources(cluster, 'client'), wrongHostHint }
   }
   const parsed = parseObjectOrNodeName(from, cluster, { call: 'the request option from', namespace: options.namespace })
@@ -129,7 +131,8 @@ export function resolveTrafficSource(
     const found = isSenderPod(workload, pod) ? findSenderPod(cluster.system, pod) : undefined
     if (found === undefined) continue
     const { source, resolver, ...sender } = found
-    return { ...inside, resolver, sources: [source], sender, workload }
+    const wrongHostHint = describeNearestRecord(cluster.reader, url.host, senderNamespace)
+    return { ...inside, resolver, sources: [source], sender, workload, wrongHostHint }
   }
   throw new PreconditionError(
     `cannot send requests from ${senderName}: no container is running; call waitForReady first`,

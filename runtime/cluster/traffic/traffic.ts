@@ -10,6 +10,7 @@
 import type { AnyEventObject, EventObject } from 'xstate'
 import { isJsonData, isPlainData } from '#actor-model/base/plain-data'
 import { type ActorAddress, type Address, deriveRandom, describeActor } from '#actor-model/contract'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { checkArguments, rejectExtraArguments } from '#actor-model/options/arguments'
 import { type Duration, toMilliseconds } from '#actor-model/options/duration'
 import { refuseUnknownMembers } from '#actor-model/options/members'
@@ -37,7 +38,9 @@ import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namesp
 import type { ObjectReference } from '#runtime/cluster-state/names/object-name'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
 import { reportCounterRead, reportRequestsRead, type TrafficCounter } from '#runtime/cluster-state/queries/reads'
+import { hasDnsFault } from '#runtime/faults/dns-disturbance'
 import { type CounterRead, getClusterObservers } from '#runtime/faults/observers'
+import { listScheduledFaults } from '#runtime/faults/schedule'
 import { listOutageRequests } from './failed-requests.ts'
 import { createNoDataError, measureRecentTraffic, noteCounterRead, type RecentTraffic } from './recent-traffic.ts'
 import { nameServer, nameServers } from './server-names.ts'
@@ -55,7 +58,10 @@ export interface RequestOptions {
    * default, unless the cluster option `externalHosts` lists that name.
    */
   readonly from?: ObjectReference
-  /** The namespace of `from` and of short Service names. Default: the cluster option `namespace`, or else `default`. */
+  /**
+   * The namespace of `from` and of short Service names.
+   * Default: that of `kubectl config set-context`, or else the cluster option `namespace`, or else `default`.
+   */
   readonly namespace?: string | undefined
   /** The HTTP `Host` header. Default: the host of the URL. */
   readonly host?: string
@@ -154,6 +160,7 @@ export function startTraffic<Operation extends TrafficOperation>(
         seed: deriveRandom(system.seed, 'operations', listTrafficWithOperations(system).length),
       },
     }),
+    ...(hasDnsFault(listScheduledFaults(system), cluster.options.systemPods) && { hasDnsFault: true }),
     intervalMs,
     limit,
     startMs: system.now,
@@ -184,7 +191,9 @@ export function parseTrafficOptions(url: string, options: TrafficOptions) {
   const target = typeof url === 'string' ? parseUrl(url) : undefined
   const timeoutMs = toMilliseconds(timeout)
   if (target === undefined)
-    throw new UsageError(`"${url}" is not a valid URL; use for example http://web:8080/path or tcp://db:5432`)
+    throw new UsageError(
+      `"${abbreviateInput(url)}" is not a valid URL; use for example http://web:8080/path or tcp://db:5432`,
+    )
   if (!(perSecond > 0 && perSecond <= 10_000))
     throw new UsageError(`perSecond must be above 0 and at most 10000, not ${perSecond}`)
   if (!(timeoutMs > 0 && Number.isFinite(timeoutMs)))

@@ -12,6 +12,7 @@ import { createSystemObservable, runSubscriber } from '#runtime/actor-system/dri
 import { isEvaluatingCondition } from '#runtime/actor-system/handles/reads'
 import {
   isEventAbout,
+  mayMeanNamespace,
   type ObjectQuery,
   parseEventQuery,
   parseObjectQuery,
@@ -31,6 +32,8 @@ export interface QueryListener<Cluster> extends FaultNameListener {
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void
   /** Follows the `onQuery` of a list that has a label selector. `hasMatched` is whether the list has an item. */
   onLabelQuery(resource: ResourceInfo, selection: Selection, hasMatched: boolean): void
+  /** Follows the `onQuery` of an empty list whose field selector names an object, such as a node. */
+  onSelectedName(resource: ResourceInfo, name: string): void
   onFork(fork: Cluster): void
   /** Returns the function that `runUntil` evaluates in place of `evaluate`, and the log of what that reads. */
   onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, ReadLog]
@@ -60,8 +63,16 @@ export class TrackedQueries<Cluster extends ObservedControlPlane> {
     this.listener?.onQuery(resource, namespace)
     const items = filterBySelector(this.cluster.reader.list(resource, namespace), selector)
     if (selector?.labelSelector) this.listener?.onLabelQuery(resource, selection, items.length > 0)
+    if (items.length === 0) this.reportSelectedNames(selection)
     reportList(this.cluster.system, resource, selection, items)
     return items
+  }
+
+  private reportSelectedNames({ selector }: Selection): void {
+    const { reader } = this.cluster
+    // The mirror of a real cluster has only the resources that the test has read.
+    if (selector === undefined || reader.mirror !== undefined) return
+    for (const { resource, name } of selector.fieldNames) this.listener?.onSelectedName(reader.resolve(resource), name)
   }
 
   find(resource: string | ResourceInfo, name: string, namespace: string): ApiObject | undefined {
@@ -100,11 +111,15 @@ export class TrackedQueries<Cluster extends ObservedControlPlane> {
     this.listener?.onQuery(resource, namespace, name, 'exempt')
     if (name === undefined) {
       const items = filterBySelector(reader.list(resource, namespace), selector)
+      if (items.length === 0) this.reportSelectedNames(query)
       reportList(system, resource, query, items, true)
       return items.length > 0
     }
     const object = reader.find(resource, name, namespace)
     if (object === undefined && namespace !== 'default') this.listener?.onQuery(resource, namespace)
+    const isKindAndName = args.length === 2 && args[1] === name
+    if (object === undefined && isKindAndName && mayMeanNamespace(reader, args[0], { resource, namespace, name }))
+      this.listener?.onQuery(resource, namespace, name, 'missing')
     reportQuery(system, resource, namespace, name, object, true)
     return object !== undefined
   }

@@ -5,9 +5,10 @@ import { UsageError } from '#actor-model/options/usage-error'
 import { kubeControllerManagerActor, type leadingProcessMachine } from '#client/leader-election/leader-elected-process'
 import type { AssignClients } from '#machines/control-plane/apiserver-load-balancer/load-balancer'
 import { newFailureStatus } from '#machines/control-plane/kube-apiserver/statuses'
-import type { WatchFailed } from '#protocol/api'
+import type { WatchEvents, WatchFailed } from '#protocol/api'
 import type { InformerCacheChanged } from '#protocol/cache'
 import { isInState } from '#protocol/states'
+import type { EventQueueItem } from '#runtime/actor-system/actor-system'
 import { listInstances } from '#runtime/cluster-state/names/component-instances'
 import { getRole, getWorkingActor, selectsInstance } from '#runtime/cluster-state/names/component-name'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
@@ -58,6 +59,22 @@ const holdWatches = (address: Address) =>
     },
     revert: afterLastFault(operate({ op: 'release', to: address })),
   }) satisfies FaultEffect
+
+/** Whether a message tells an actor of a changed object, or of the end of its watch. A bookmark tells of neither. */
+function isChangeFor(address: Address, { kind, to, event }: EventQueueItem): boolean {
+  const isBookmark = event.type === 'watch.events' && (event as WatchEvents).changes.length === 0
+  return to === address && ((kind === 'push' && !isBookmark) || event.type === 'stream.ended')
+}
+
+/**
+ * Holds the watches of an actor, and counts as injected once a change is held. A generated fault counts at once: a search
+ * cannot know which cache will change next, and a correct test must not turn inconclusive because of a bad guess.
+ */
+function holdChanges(address: Address, { system, owner }: FaultContext) {
+  const holdsChange = system.internals.heldStreams.get(address)?.some((item) => isChangeFor(address, item))
+  const isShownBy = (item: EventQueueItem): boolean => isChangeFor(address, item)
+  return { ...holdWatches(address), ...(owner === 'script' && !holdsChange && { isShownBy }) }
+}
 
 export const listInformers = (cluster: ClusterHosts) =>
   listReflectors(cluster).flatMap((address) => {
@@ -164,7 +181,7 @@ export const CACHE_FAULTS = {
       check({ address }, cluster) {
         for (const watcher of listWatchers(cluster, address)) requireActor(cluster, watcher)
       },
-      plan: ({ address }, cluster) => listWatchers(cluster, address).map(holdWatches),
+      plan: ({ address }, context) => listWatchers(context, address).map((watcher) => holdChanges(watcher, context)),
       pickRandom: pickReflector,
     },
   ),
@@ -180,8 +197,8 @@ export const CACHE_FAULTS = {
         const planned = listPlannedActors(cluster).filter(({ machine }) => machine === 'reflector')
         requireName('reflector', address, [...listReflectors(cluster), ...planned.map((actor) => actor.address)])
       },
-      plan({ address }) {
-        const hold = holdWatches(address)
+      plan({ address }, startContext) {
+        const hold = holdChanges(address, startContext)
         const revert: FaultEffect['revert'] = (context, remaining) => {
           const process = context.system.incarnation(address)?.process
           // The failure closes the watch, so the held events that follow it are dropped.

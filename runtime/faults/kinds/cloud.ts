@@ -4,16 +4,18 @@ import * as v from 'valibot'
 import { respond, toMilliseconds } from '#actor-model/contract'
 import { durationSchema } from '#actor-model/options/parse'
 import { UsageError } from '#actor-model/options/usage-error'
-import { type CloudCommand, type InstanceCommand } from '#machines/cloud/provider/messages'
+import { CLOUD_CONTROL_ADDRESS, type CloudCommand, type InstanceCommand } from '#machines/cloud/provider/messages'
 import {
   CLOUD_API_ADDRESS,
   CLOUD_CALLS,
   CLOUD_POOL_CALLS,
   type CloudCall,
   type CloudErrorResponse,
+  type CloudInstance,
   type CloudRequest,
 } from '#protocol/cloud'
 import { listZones } from '#runtime/cluster-state/options/cloud-options'
+import { readContext } from '#runtime/cluster-state/queries/actor-context'
 import { getControlPlaneZone, listCurrentControlPlanes } from '#runtime/cluster-state/topology/control-planes'
 import {
   type ClusterHosts,
@@ -80,6 +82,19 @@ function checkPoolCall(call: CloudCall, pool: string | undefined, cluster: Clust
 
 /** The cloud knows the Service `shop/service/web` by its key, `shop/web`. */
 const toCloudName = (target: string): string => target.replace(/^([^/]+)\/service\//, '$1/')
+
+interface CloudLaunch {
+  readonly type: string
+  readonly instance?: CloudInstance
+}
+const isFailingLaunch = ({ type, instance }: CloudLaunch, pool: string): boolean =>
+  type === 'cloud.launchInstance' && instance?.pool === pool && instance.launchFailure !== undefined
+
+/** Returns a test for the provider's answer to a call beyond the rate limit. */
+function recognizeThrottling({ system }: ClusterHosts): NonNullable<FaultEffect['isShownBy']> {
+  const throttlingError = readContext(system, CLOUD_CONTROL_ADDRESS)?.throttlingError
+  return ({ event }) => event.type === 'cloud.error' && (event as CloudErrorResponse).error === throttlingError
+}
 
 const NODE = { node: nameSchema }
 const INSTANCE_FAULT = {
@@ -173,6 +188,7 @@ export const CLOUD_FAULTS = {
       plan: ({ pool, error }, cluster) =>
         ifCloudIsUp(cluster, {
           target: `launches ${pool}`,
+          isShownBy: ({ event }) => isFailingLaunch(event as CloudLaunch, pool),
           apply: send({ type: 'cloud.failLaunches', pool, error }),
           revert: toPreviousValue(send({ type: 'cloud.restoreLaunches', pool })),
         }),
@@ -239,6 +255,7 @@ export const CLOUD_FAULTS = {
       plan: ({ perSecond = 0 }, cluster) =>
         ifCloudIsUp(cluster, {
           target: 'cloud API rate',
+          isShownBy: recognizeThrottling(cluster),
           apply: send({ type: 'cloud.throttleApi', perSecond }),
           revert: toPreviousValue(send({ type: 'cloud.restoreApi' })),
         }),

@@ -11,7 +11,7 @@ import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { CriRequest } from '#protocol/cri'
 import { ADMIN_USER } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
+import { getClusterNamespace } from '#runtime/cluster-state/names/default-namespace'
 import { splitObjectName } from '#runtime/cluster-state/names/object-name'
 import { ObjectReader } from '#runtime/cluster-state/queries/object-reader'
 import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membership'
@@ -57,7 +57,7 @@ const describeDeletion = ({ force }: Deletion, target: string): string => `${for
 
 function locateObject(fault: { object: string; namespace?: string | undefined }, { system }: ClusterHosts) {
   const parts = splitObjectName(fault.object, { call: 'delete', namespace: fault.namespace })
-  return { resource: parts.kind ?? '', namespace: parts.namespace ?? getDefaultNamespace(system), name: parts.name }
+  return { resource: parts.kind ?? '', namespace: parts.namespace ?? getClusterNamespace(system), name: parts.name }
 }
 
 const DELETE_OBJECT = defineFault(

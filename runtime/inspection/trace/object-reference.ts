@@ -5,6 +5,7 @@
  */
 
 import { findSimilarName } from '#actor-model/base/nearest'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { UsageError } from '#actor-model/options/usage-error'
 import { findNearestName } from '#base/collections/nearest'
 import { type NameParts, type ObjectReference, splitObjectName } from '#runtime/cluster-state/names/object-name'
@@ -96,7 +97,7 @@ function describeUnknownObject(trace: ClusterTrace, reference: string): string {
   const examples = toReferences(sameKind.slice(0, MAX_EXAMPLES))
   let hint = examples.length === 0 ? '' : `; it has for example ${examples.join(', ')}`
   if (nearest !== undefined) hint = `; did you mean ${nearest}?`
-  if (kind === undefined) return `${reference}: expected kind/name or namespace/kind/name${hint}`
+  if (kind === undefined) return `${abbreviateInput(reference)}: expected kind/name or namespace/kind/name${hint}`
   const problem = sameKind.length === 0 ? `no object of the kind "${kind}"` : 'no such object'
   return `${reference}: the run has ${problem}${hint}`
 }

@@ -583,7 +583,7 @@ export interface TraceChunk {
   /** The index of the chunk's first step. */
   readonly firstStep: number
   readonly seed: number
-  /** The cluster option `namespace`, unless it is `default`. */
+  /** The namespace of `kubectl config set-context` or of the cluster option `namespace`, unless it is `default`. */
   readonly defaultNamespace?: string
   /** The wall-clock time that simulated time 0 stands for. */
   readonly epochMs: number

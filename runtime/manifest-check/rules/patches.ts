@@ -107,7 +107,9 @@ export function addPreStopSleep(workload: Workload, controller?: RouteController
     workload,
     describePreStopSleep(controller),
     ({ lifecycle }) => (lifecycle?.preStop ? undefined : { lifecycle: { preStop: { sleep: { seconds } } } }),
-    leavesTimeToExit ? {} : { terminationGracePeriodSeconds: Math.max(graceSeconds + seconds, controller?.advisedGraceSeconds ?? 0) },
+    leavesTimeToExit
+      ? {}
+      : { terminationGracePeriodSeconds: Math.max(graceSeconds + seconds, controller?.advisedGraceSeconds ?? 0) },
   )
 }
 

@@ -21,6 +21,7 @@ import { REQUEST_CPU_TOPIC } from '#machines/container/cpu/types'
 import { rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
 import { isObserving } from '#runtime/cluster/waits/default-limits'
 import { resolveWait, type StatusFreshness, type WaitOptions } from '#runtime/cluster/waits/waiting'
+import { bindDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
 import { getClusterObservers, type LoadChange } from '#runtime/faults/observers'
 import type { ClockSampler } from './evaluation/clock-sampler.ts'
 import { type AlwaysHandle, type ClusterPredicate, Condition, throwIfViolated } from './evaluation/condition.ts'
@@ -189,7 +190,7 @@ export class RunConditions {
       !pending.has(eventually) || (eventually.isReached && !eventually.advancesTime)
     pending.advanceUntil(mayScriptContinue)
     // The monitor warns if the condition turns false after it has passed.
-    const regression = new RegressionMonitor(this.run, eventually, predicate)
+    const regression = new RegressionMonitor(this.run, eventually, bindDefaultNamespace(cluster.system, predicate))
     const update = this.run.guard(() => regression.update(!pending.has(eventually), this.run.isLookingAhead))
     this.regressionMonitors.set(regression, cluster.clock.addObserver(update))
   }
@@ -337,7 +338,8 @@ export class RunConditions {
   /** Wraps a predicate, so that its reads are recorded and a failed assertion in it counts as false. */
   private createCondition(kind: 'always' | 'sometimes', name: string, predicate: ClusterPredicate): Condition {
     const interpreter = new ConditionInterpreter(this.run, kind, name)
-    return new Condition(this.run.cluster, kind, name, (cluster) => interpreter.attempt(() => predicate(cluster)))
+    const bound = bindDefaultNamespace(this.run.cluster.system, predicate)
+    return new Condition(this.run.cluster, kind, name, (cluster) => interpreter.attempt(() => bound(cluster)))
   }
 
   /** Validates and registers an `eventually`, and fills in its options. The wait for it does not start yet. */

@@ -17,6 +17,7 @@ import { isWarningOn, type WarningId } from '#runtime/cluster/config/warnings'
 import { ManifestRejectedError } from '#runtime/cluster/install/apply-objects'
 import { isManifestRefusal, listRejectedObjects } from '#runtime/cluster/install/refused-manifests'
 import { markAwaitedAddresses } from '#runtime/cluster/waits/awaited-addresses'
+import { rejectUnmodelled } from '#runtime/cluster/waits/checked-waits'
 import { listWorkloads } from '#runtime/cluster/waits/readiness'
 import { mergeSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
 import { describeNeverMet } from '#runtime/cluster-state/references/objects'
@@ -172,6 +173,8 @@ export class TestRun {
    * @throws The exception that has ended the run, if it is a mistake in the test and not an outcome.
    */
   finish(): FinishedRun {
+    // A feature can first be used during an `eventually`, the settle period or the look-ahead.
+    this.execute(() => rejectUnmodelled(this.cluster))
     this.frontEnd.beforeFinish?.(this)
     for (const cleanup of this.cleanups.splice(0)) cleanup()
     this.names.stop()
@@ -179,6 +182,10 @@ export class TestRun {
     if (this.hasEnded && !this.frontEnd.isTestOutcome(error)) throw error
     for (const monitor of this.monitors) monitor.finish()
     this.conditions.finish()
+    if (!this.hasEnded) {
+      this.scriptReads?.lists.finish()
+      this.scriptReads?.statuses.finish()
+    }
     return { result: this.collectResult(), cluster: this.cluster, error }
   }
 

@@ -4,7 +4,7 @@ import { afterAll, expect, test } from 'vitest'
 import { writeReport } from '#cli/public-api/node'
 import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { createTempDirectory } from '#test/support/cli'
-import { deploy } from '../../integration/machines/addons/ingress/rollout.ts'
+import { deploy } from '#test/support/rollout'
 import { closeBrowser, expectText, getRegion, listMapDefects, openPage } from './pages.ts'
 
 const report = join(createTempDirectory(), 'report.html')

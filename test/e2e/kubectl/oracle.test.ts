@@ -77,6 +77,8 @@ enableKubectlFiles()
 test.for([
   ['lines.txt', 150],
   ['tutorials.txt', 50],
+  ['revisions.txt', 15],
+  ['deployment-scripts.txt', 25],
 ] as const)(
   '%s has the exit codes, stdout and effects of the real kubectl',
   { timeout: 600_000 },

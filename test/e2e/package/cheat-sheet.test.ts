@@ -255,6 +255,17 @@ function createReadScenario(namespace: string): string {
 
 const READ_IN_NAMESPACE = createReadScenario('shop')
 
+const MISSING_FIELDS = toScenario(
+  'fields that may be missing',
+  "{ nodes: 2, manifests: 'k8s/' }",
+  addEffects(getBlock('Read'), {
+    'faults.powerOff(': `const nodeName = pod.nodeName!; LINE; runUntil((c) => !c.node(nodeName).ready)
+      let hasThrown = false
+      try { faults.powerOff(undefined!) } catch { hasThrown = true }
+      assert(hasThrown)`,
+  }),
+)
+
 const FAULTS = toScenario(
   'faults',
   "{ nodes: 3, controlPlanes: 3, manifests: ['k8s/', 'extra/api.yaml'] }",
@@ -336,6 +347,7 @@ const listAllParts = (hasHelm: boolean): string[] => [
   createActScenario(hasHelm),
   createReadScenario('default'),
   READ_IN_NAMESPACE,
+  MISSING_FIELDS,
   FAULTS,
   ACTORS,
 ]
@@ -359,7 +371,7 @@ function writeScript(): string {
 const runNode = (...args: string[]): string => runCommand(process.execPath, args, folder)
 
 test('every block of TypeScript is used here', () => {
-  expect(listBlocks(page)).toHaveLength(7)
+  expect(listBlocks(page)).toHaveLength(8)
   expect([READ_ROWS.length, COMMON_FIELDS.length, OTHER_IMAGE_KEYS.length]).toEqual([10, 4, 6])
 })
 

@@ -21,8 +21,7 @@ function makeDeployment(name: string, replicas: number, cpu: string, spec = {}) 
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec: { replicas, selector, template } }
 }
 const isAvailable = (c: Cluster) => c.deployment('web').availableReplicas === c.deployment('web').desiredReplicas
-const countInstances = ({ cloud }: Cluster) =>
-  cloud.instances.filter(({ pool, state }) => pool === 'main' && state !== 'deleted').length
+const countInstances = ({ cloud }: Cluster) => cloud.instances.filter(({ pool }) => pool === 'main').length
 const listTaints = (c: Cluster) => c.nodes().flatMap(({ taints }) => taints.map(({ key }) => key))
 const listTimers = ({ system }: Cluster) =>
   system.idle.listPendingTimers().filter(({ timer }) => timer.to.startsWith(CLUSTER_AUTOSCALER_ADDRESS))

@@ -53,8 +53,7 @@ function readStatus({ system }: Cluster): NodePoolStatus | undefined {
 }
 const listMembers = (cluster: Cluster) => readStatus(cluster)?.instances.map(({ name }) => name)
 const listHosts = (cluster: Cluster) => listWorkers(cluster).map(({ name }) => name)
-const listInstances = ({ cloud }: Cluster) =>
-  cloud.instances.flatMap(({ name, pool, state }) => (pool === 'p' && state !== 'deleted' ? [name] : []))
+const listInstances = ({ cloud }: Cluster) => cloud.instances.map(({ name }) => name)
 const isReady = (name: string) => (cluster: Cluster) => cluster.exists('nodes', name) && cluster.node(name).ready
 
 test.each([
@@ -180,10 +179,20 @@ test('traffic leaves a host that the pool removes, and uses one that it adds', (
   expect(listSources()).toEqual(['netfilter/node-2'])
 })
 
+test('throttle-cloud-api counts as injected only once it has rejected a call', () => {
+  const cluster = createCluster(toOptions({ size: 0, maxSize: 1 }))
+  const generous = cluster.faults.inject({ kind: 'throttle-cloud-api', perSecond: 1_000 })
+  expect(grow(cluster, 2).error).toBeDefined()
+  generous.stop()
+  const strict = cluster.faults.inject({ kind: 'throttle-cloud-api' })
+  grow(cluster)
+  expect([generous.injected, strict.injected]).toEqual([0, 1])
+})
+
 describe('fail-launch', () => {
   test.each([
     [undefined, 'running', 'steady'],
-    ['sold out', 'failed', 'failing'],
+    ['sold out', 'failed', 'awaitingRetry'],
   ])('with the error %s breaks for good the instances that are ordered during it', (error, state, poolState) => {
     const cluster = createCluster(toOptions({ size: 0 }))
     cluster.faults.inject({ kind: 'fail-launch', pool: 'p', error, duration: '1s' })
@@ -200,6 +209,29 @@ describe('fail-launch', () => {
     expect([readStatus(cluster)?.instances[0]?.error, cluster.system.peek(POOL)?.value]).toEqual([error, poolState])
     shrink(cluster, 'node-1')
     expect([listHosts(cluster), cluster.system.peek(POOL)?.value]).toEqual([['node-2'], 'steady'])
+  })
+
+  test('is followed by new launches in the same zones, a minute after it has ended', () => {
+    const cluster = createCluster(toOptions({ size: 0, launchTime: '5s' }))
+    const fault = cluster.faults.inject({ kind: 'fail-launch', pool: 'p', error: 'sold out' })
+    grow(cluster, 2)
+    cluster.run('2m')
+    fault.stop()
+    cluster.run('59s')
+    expect(listMembers(cluster)).toEqual(['node-1', 'node-2'])
+    cluster.runUntil(isReady('node-4'), { within: '1m' })
+    expect(readStatus(cluster)?.instances).toEqual(cluster.zones.map((zone, i) => ({ name: `node-${i + 3}`, zone })))
+    expect([listHosts(cluster), listInstances(cluster)]).toEqual(Array(2).fill(['node-3', 'node-4']))
+  })
+
+  test('counts as injected only once its own pool has launched an instance', () => {
+    const nodePools = ['p', 'q'].map((name) => ({ name, size: 0, maxSize: 1 }))
+    const cluster = createCluster(toOptions({}, { nodePools }))
+    const faults = ['p', 'q'].map((pool) => cluster.faults.inject({ kind: 'fail-launch', pool }))
+    cluster.run('1s')
+    expect(faults.map(({ injected }) => injected)).toEqual([0, 0])
+    grow(cluster)
+    expect(faults.map(({ injected }) => injected)).toEqual([1, 0])
   })
 
   test('needs a pool of a cloud', () => {

@@ -1,6 +1,7 @@
 import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
 import { expect, test } from 'vitest'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
+import { readCloud } from '#runtime/cluster-state/queries/cloud-view'
 import { LOAD_BALANCER_ADDRESS } from '#runtime/cluster-state/topology/topology'
 import { createActorLane } from '#runtime/inspection/pictures/component-lanes'
 import { listNodeLanes } from '#runtime/inspection/pictures/object-lanes'
@@ -141,7 +142,7 @@ test('in a cloud, a replacement takes the zone of the oldest, and pictures show 
   expect(nodeLane?.segments.at(-1)?.label).not.toContain('Off')
   expect(cluster.exists('nodes', 'cp-1')).toBe(false)
   join(cluster, 'eu-west-1c')
-  const zones = Object.fromEntries(cluster.cloud.instances.map(({ name, zone }) => [name, zone]))
+  const zones = Object.fromEntries(readCloud(cluster.system).instances.map(({ name, zone }) => [name, zone]))
   expect(zones).toMatchObject({ 'cp-4': 'eu-west-1a', 'cp-5': 'eu-west-1c' })
   cluster.runUntil(() => cluster.node('cp-5').ready)
   cluster.faults.inject({ kind: 'zone-outage', zone: 'eu-west-1c' })

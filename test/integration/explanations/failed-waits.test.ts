@@ -72,6 +72,16 @@ function startJob(container: object, restartPolicy = 'Never'): Cluster {
 const awaitJob = ({ kubectl }: Cluster, timeout = '30s') =>
   kubectl.attempt(`wait --for=condition=complete job/m --timeout=${timeout}`).details?.join('\n')
 
+test('a failed lookup names the nearest record, if one is similar', () => {
+  const cluster = startJob({ image: 'shop/job' }, 'Never')
+  cluster.kubectl('create namespace data')
+  cluster.kubectl('create service clusterip db --tcp=5432 -n data')
+  const nearest = 'The nearest record is db.data.svc.cluster.local'
+  expect(awaitJob(cluster)).toContain(nearest)
+  const isNamed = (host: string) => cluster.request(`tcp://${host}:5432`).failure?.reason.includes('nearest')
+  expect(['db', 'bd.data', 'db.dta.svc', 'db.data', 'payments'].map(isNamed)).toEqual([true, true, true, false, false])
+})
+
 test.each(['Never', 'OnFailure'])('a Job with the restart policy %s names its missing host', (policy) => {
   const cluster = startJob({ image: 'shop/job' }, policy)
   expect(() => cluster.waitForReady({ within: '30s' })).toThrow('to db:5432 failed: no record for db')

@@ -340,3 +340,18 @@ test('neither our dry run nor --logs causes a warning', (context) => {
     stdout: expect.stringContaining('POD LOGS: test-a\ntest-a runs\n'),
   })
 })
+
+test.for(['true', 'false'])(
+  'an upgrade to the command %s names the hook that a failed upgrade has left',
+  (next, context) => {
+    useHelm(context, 4)
+    const { helm } = booted.fork()
+    const annotations = { 'helm.sh/hook': 'pre-upgrade', 'helm.sh/hook-delete-policy': 'hook-succeeded' }
+    const writeHook = (command: string) => writeChart(createJob(createPodSpec({ command: [command] }), annotations))
+    helm(`install app ${writeHook('true')}`)
+    expect(() => helm(`upgrade app ${writeHook('false')}`)).toThrow(/^(?!.*left over).*hook failed/s)
+    expect(() => helm(`upgrade app ${writeHook(next)}`)).toThrow(
+      'Job/default/task is left over from an earlier run of this hook, and its helm.sh/hook-delete-policy "hook-succeeded"',
+    )
+  },
+)

@@ -1,5 +1,6 @@
 /** Runs a generated case, and records what a user could see of it. */
 
+import assert from 'node:assert/strict'
 import type { ApiObject } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
@@ -18,23 +19,31 @@ export interface Outcome {
   readonly skippedShare: number
 }
 
+/** @throws {AssertionError} When the cluster has ignored a behaviour or a fault of the case. */
 export function runCase(testCase: IdleCase, overrides: ClusterOptions): Outcome {
   const { workloads, steps, finalWaitMs, hasRandomFaults } = testCase
   const options = { ...testCase.options, ...overrides }
   const results = new Map<string, string>()
   const milestones = new Map<string, number[]>()
   let skippedShare = 0
+  const expectedFaults: { readonly fault: Fault; readonly handle: { readonly injected: number } }[] = []
   const generated = scenario('idle time', options, ({ cluster, apply, always, eventually }) => {
     const applyWorkload = (name: string, workload: Workload): void => {
       for (const object of createObjects(name, workload, options)) apply(JSON.stringify(object))
     }
+    const inject = (fault: Fault): void => {
+      // A fault may find its target down already if another fault is active.
+      const isAlone = !hasRandomFaults && !cluster.faults.list().some(({ status }) => status === 'active')
+      const handle = cluster.faults.inject(fault)
+      if (isAlone) expectedFaults.push({ fault, handle })
+    }
     const stopRecording = recordMilestones(cluster, milestones)
     for (const [i, workload] of workloads.entries()) applyWorkload(`initial-${i}`, workload)
-    always('web has at most eight pods', (c) => c.deployment('web').pods.length <= 8)
+    always('web has at most eight active pods', (c) => c.deployment('web').activePods.length <= 8)
     if (hasRandomFaults) injectRandomFaults(cluster, testCase)
     for (const [i, { waitMs, action }] of steps.entries()) {
       cluster.run(waitMs)
-      if ('fault' in action) cluster.faults.inject(resolveLeader(cluster, action.fault))
+      if ('fault' in action) inject(resolveLeader(cluster, action.fault))
       else applyWorkload(`step-${i}`, action.workload)
     }
     cluster.run(finalWaitMs)
@@ -44,7 +53,13 @@ export function runCase(testCase: IdleCase, overrides: ClusterOptions): Outcome 
     eventually('web is available', (c) => c.deployment('web').available, { within: '3m' })
   })
   // Without skipping, the look-ahead reaches its limit of steps much earlier.
-  const { status, failures } = executeScenario(generated, { lookAhead: 0 })
+  const { status, failures, cluster } = executeScenario(generated, { lookAhead: 0 })
+  // A failed assertion inside the scenario would only become its verdict, on which the two runs would agree.
+  const ignored = [
+    ...cluster.assumptions.filter(({ feature }) => feature === 'invalid-profile'),
+    ...expectedFaults.filter(({ handle }) => handle.injected === 0).map(({ fault }) => fault),
+  ]
+  assert(ignored.length === 0, `The case asks for something that has no effect: ${JSON.stringify(ignored)}`)
   results.set('verdict', [status, ...failures.map(({ kind, property }) => `${kind} ${property}`)].join(', '))
   return { results, milestones, skippedShare }
 }

@@ -371,6 +371,12 @@ describe('with several instances', () => {
   })
 })
 
+test.each(['crash', 'stop'] as const)('faults.%s says that a worker is a host, and suggests no controller', (verb) => {
+  expect(() => base.fork().faults[verb]('node-1')).toThrow(
+    /node-1 is a host\. Name a component on it, such as "\S+\/node-1"/,
+  )
+})
+
 describe('a stopped controller', () => {
   test('stays down when its manager restarts, and is started by a manager that was down at the repair', () => {
     const cluster = base.fork()

@@ -91,7 +91,7 @@ test('the namespace of the context survives forks, rewinds and replays', () => {
   expect(clusters.map(getNamespace)).toEqual(['default', 'kube-system', 'kube-public', 'kube-public'])
   expect(() => cluster.kubectl.label('pod/a', { a: 'b' })).toThrow('not found')
   expect(cluster.kubectl.label('pod/a', { a: 'b' }, { namespace: 'default' }).exitCode).toBe(0)
-  expect(cluster.logs('a')).toBe('1\n')
+  expect(cluster.logs('a', { namespace: 'default' })).toBe('1\n')
 })
 
 test('the advice for port-forward works', () => {

@@ -187,7 +187,7 @@ describe('mistakes', () => {
     [['pods', undefined], "the name after 'pods' is undefined"],
     [[undefined], 'but got undefined'],
     [['pods', 'shop'], "('pods', { namespace: 'shop' }). For one Pod that may be missing"],
-    [['pods', 'shop'], "('pod', 'shop')"],
+    [['pods', 'shop'], "('pod/shop')"],
     [['pods', 'app=web'], "('pods', { labelSelector: 'app=web' })"],
     [['pod', 'web-*'], 'is not a name'],
     [['pod', ''], 'is not the name of an object'],

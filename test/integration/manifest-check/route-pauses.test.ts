@@ -1,7 +1,7 @@
 /** The manifest check and the controllers of routes: it accepts a vendor's recipe, and suggests a pause that suffices. */
 import { expect, test } from 'vitest'
 import { checkManifests } from '#runtime/public-api/testing'
-import { createManifests, type Rollout } from '../machines/addons/ingress/rollout.ts'
+import { createManifests, type Rollout } from '#test/support/rollout'
 
 function check(rollout: Rollout) {
   const manifests = createManifests({ replicas: 2, ...rollout })

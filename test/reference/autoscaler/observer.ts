@@ -8,6 +8,7 @@ import type { DeleteNodesArgs, IncreaseSizeArgs } from '#protocol/node-pool'
 import type { Event } from '#protocol/objects'
 import type { TraceRecord } from '#runtime/actor-system/observation/trace'
 import type { Cluster } from '#runtime/cluster/cluster'
+import { readCloud } from '#runtime/cluster-state/queries/cloud-view'
 import { type AutoscalerRun, getApp, getPoolName, type Outcome, type TimelineEntry } from './recording.ts'
 
 const AUTOSCALER_MACHINES = ['cluster-autoscaler', 'node-removal']
@@ -34,7 +35,8 @@ export class AutoscalerObserver {
   constructor(cluster: Cluster) {
     this.cluster = cluster
     // The recording does not know the instances that the replay has deleted to reach the initial sizes.
-    for (const { name, state } of cluster.cloud.instances) if (state === 'deleted') this.nodeNames.set(name, name)
+    for (const { name, state } of readCloud(cluster.system).instances)
+      if (state === 'deleted') this.nodeNames.set(name, name)
     cluster.system.observers.trace.subscribe((record, { delivery }) => {
       if (AUTOSCALER_MACHINES.includes(record.machine)) this.recordCalls(record, delivery?.channel ?? '')
     })
@@ -77,7 +79,7 @@ export class AutoscalerObserver {
   }
 
   describeOutcome(pools: readonly string[]): Outcome {
-    const instances = this.cluster.cloud.instances.filter(({ state }) => state !== 'deleted')
+    const instances = this.cluster.cloud.instances
     const sizes = pools.map((name) => [name, instances.filter(({ pool }) => pool === name).length])
     return {
       pending: this.describeState().pending.map(getApp),
@@ -91,7 +93,7 @@ export class AutoscalerObserver {
 
   private nameInstances(): void {
     const getNumber = (name: string) => Number(name.slice('node-'.length))
-    const instances = this.cluster.cloud.instances.filter(({ name }) => !this.nodeNames.has(name))
+    const instances = readCloud(this.cluster.system).instances.filter(({ name }) => !this.nodeNames.has(name))
     for (const { name, pool } of instances.toSorted((a, b) => getNumber(a.name) - getNumber(b.name))) {
       const earlier = [...this.nodeNames.values()].filter((other) => getPoolName(other) === pool)
       this.nodeNames.set(name, `${pool}-${earlier.length + 1}`)

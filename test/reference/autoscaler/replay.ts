@@ -3,6 +3,7 @@
 import type { core } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
+import { readCloud } from '#runtime/cluster-state/queries/cloud-view'
 import type { Manifest } from '#runtime/cluster-state/queries/resource-types'
 import { AutoscalerObserver } from './observer.ts'
 import { getScanIntervalMs, getValidSize, INIT_IMAGE, toClusterOptions } from './options.ts'
@@ -118,7 +119,9 @@ export class AutoscalerReplay {
     const instances = this.observer.listInstances(pool)
     const number = Number(text.slice(pool.length + 1))
     // A manifest may name a node that is yet to come. The guess is right unless another pool grows first.
-    return instances[number - 1] ?? `node-${this.cluster.cloud.instances.length + number - instances.length}`
+    return (
+      instances[number - 1] ?? `node-${readCloud(this.cluster.system).instances.length + number - instances.length}`
+    )
   }
 
   private translate<T>(object: T): T {

@@ -47,7 +47,8 @@ export const clusterBootstrapFamily: RecordingFamily = {
   },
 }
 
-const CONTROLLER_STARTUP_MS = 12_000
+/** The time from the default ServiceAccount, for which `createCluster` waits, until the objects are compared. */
+const CONTROLLER_STARTUP_MS = 10_500
 
 /** Replaces the arbitrary free port of the recorded API server with 6443. */
 function withDefaultPort(recorded: BootstrapRecording): BootstrapRecording {

@@ -40,6 +40,7 @@ export const EMPTY_RESULTS = Object.entries({
   'set env deploy A=b -l none': SILENT,
   'set image deploy a=b -l none': SILENT,
   'set resources deploy --limits=cpu=1 -l none': SILENT,
+  'set selector service none a=b': toFailure('Error from server (NotFound): services "none" not found'),
   'taint nodes a=b:NoSchedule -l none': SILENT,
   'top node -l none': toFailure('error: metrics not available yet'),
   'top pod -l none': NONE_IN_NAMESPACE,

@@ -184,8 +184,7 @@ export const nodePoolApplication = defineApplication('node-pools', NODE_POOL_OPT
   disturbAutoscaler(context)
   run('4m')
   const hasShrunk = (cluster: Cluster): boolean =>
-    hasWebPods(cluster, 4) &&
-    cluster.cloud.instances.every(({ pool, state }) => pool !== 'burst' || state === 'deleted')
+    hasWebPods(cluster, 4) && cluster.cloud.instances.every(({ pool }) => pool !== 'burst')
   eventually('the pool shrinks', hasShrunk, { within: '30m' })
 })
 

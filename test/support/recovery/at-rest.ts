@@ -211,8 +211,8 @@ function* checkVolumes(cluster: Cluster): Iterable<string> {
 function* checkInstances(cluster: Cluster): Iterable<string> {
   if (cluster.options.cloud === undefined) return
   const isWorker = (name: string): boolean => !name.startsWith('cp-')
-  const instances = cluster.cloud.instances.filter(({ state }) => state !== 'deleted').map(({ name }) => name)
-  yield* compare('the instances', instances.filter(isWorker), listNodeNames(cluster).filter(isWorker))
+  const instances = cluster.cloud.instances.map(({ name }) => name)
+  yield* compare('the instances', instances, listNodeNames(cluster).filter(isWorker))
 }
 
 function* checkLoadBalancers(cluster: Cluster): Iterable<string> {

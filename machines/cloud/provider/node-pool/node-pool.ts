@@ -2,6 +2,7 @@
 
 import { setup } from 'xstate'
 import {
+  type ActionResult,
   addHosts,
   atOnce,
   contextFromInput,
@@ -91,11 +92,38 @@ const hasFailed = ({ members, orderError }: Context): boolean =>
 const isLaunching = ({ members, orders }: Context): boolean =>
   orders.length > 0 || members.some((member) => member.isLaunching)
 
+/**
+ * A real pool tries again and again. Attempts that are bound to fail are left out here, because each would use up a node's
+ * name and keep the cluster from being idle.
+ */
+const canRetryLaunch = ({ members, launchFailure }: Context): boolean =>
+  launchFailure === undefined && members.some(({ error }) => error !== undefined)
+
+/** An assumption, as no cloud documents its delay. It leaves the autoscaler time to see the error and give up first. */
+const RETRY_DELAY_MS = 60_000
+
+function replaceFailedInstances({ settings, members, orders }: Context): ActionResult<Context> {
+  const failed = members.filter(({ error }) => error !== undefined)
+  return [
+    {
+      members: members.filter((member) => !failed.includes(member)),
+      orders: [...orders, ...failed.map(() => ({ count: 1 }))],
+    },
+    failed.flatMap(({ name, zone }) => [
+      deleteInstance(name),
+      addHosts({ pool: settings.name, count: 1, zone } satisfies WorkerOrder),
+    ]),
+  ]
+}
+
 export const nodePoolMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as NodePoolInput },
+  delays: { 'retry delay': RETRY_DELAY_MS },
   guards: {
     'a launch has failed': when(hasFailed),
     'no launch has failed': when((context) => !hasFailed(context)),
+    'a failed launch can be retried': when(canRetryLaunch),
+    'no failed launch can be retried': when((context) => !canRetryLaunch(context)),
     'an instance is launching': when(isLaunching),
     'no instance is launching': when((context) => !isLaunching(context)),
     'increase is not allowed': when(
@@ -144,6 +172,7 @@ export const nodePoolMachine = setup({
         addHosts({ pool: context.settings.name, count: 1, zone: lost?.zone } satisfies WorkerOrder),
       ]
     }),
+    'replace failed instances': updateWithEffects(replaceFailedInstances),
     'close order': updateWithEffects('hosts.added', (context, { error }) => {
       const [order, ...orders] = context.orders
       const refused = error === undefined ? 0 : (order?.count ?? 0)
@@ -223,7 +252,15 @@ export const nodePoolMachine = setup({
     },
     failing: {
       description: 'The latest order was refused, or an instance has failed. That instance counts until it is deleted.',
-      always: { guard: 'no launch has failed', target: 'steady' },
+      always: [
+        { guard: 'no launch has failed', target: 'steady' },
+        { guard: 'a failed launch can be retried', target: 'awaitingRetry' },
+      ],
+    },
+    awaitingRetry: {
+      description: 'Launches work again. The pool replaces the failed instances that nobody deletes within a minute.',
+      always: { guard: 'no failed launch can be retried', target: 'failing' },
+      after: { 'retry delay': { target: 'failing', actions: ['replace failed instances', 'save and report members'] } },
     },
   },
 })

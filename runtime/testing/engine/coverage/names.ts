@@ -180,6 +180,13 @@ export class NameTracker implements QueryListener<Cluster> {
     else if (!this.selectors.has(id)) this.selectors.set(id, { resource, selection })
   }
 
+  /** Notes a name in a field selector, such as the node of `spec.nodeName=node-1`, which must exist at some time. */
+  onSelectedName(resource: ResourceInfo, name: string): void {
+    if (this.outer !== undefined) return this.outer.onSelectedName(resource, name)
+    const id = this.formatIdCached(resource, undefined, name)
+    if (!this.objects.has(id)) this.objects.set(id, { resource, namespace: undefined, name })
+  }
+
   /** Notes a fault of the script for `checkFaults`. `problem` says why its target, such as a node, was not found. */
   onFaultNames(fault: Fault, problem: string | undefined): void {
     if (this.outer !== undefined) return this.outer.onFaultNames(fault, problem)
@@ -316,7 +323,7 @@ export class NameTracker implements QueryListener<Cluster> {
         return toWarningCheck(check, {
           id: 'unfired-fault',
           message: `The fault "${description}" never fired${reason === undefined ? '.' : `: ${reason}`}`,
-          why: 'The test does not show what happens under that fault. Its target may have been down already, or the test may have ended first.',
+          why: 'The test does not show what happens under that fault. Its target may have been down already, the launch, call or change that it waits for may not have come, or the test may have ended first.',
           fix: "check the fault's target, and let time pass beyond its `start`, for example with run('1m').",
         })
       })
@@ -478,7 +485,14 @@ function checkObjectExisted(id: string, existingIds: readonly string[]): Coverag
       mayBeUnreached: !hasSimilarName(release, releases),
     })
   }
-  const advice = 'To assert that an object is absent, use cluster.exists.'
+  const [kind = '', namespace, name] = id.split('/')
+  const namesOtherNamespace =
+    existingIds.some((each) => each.startsWith(`${kind}/${name}/`)) &&
+    !existingIds.some((each) => each.endsWith(`/${name}`))
+  const advice =
+    name !== undefined && (name === namespace || namesOtherNamespace)
+      ? `For all objects in that namespace, pass { namespace: '${name}' } in place of the name. To assert that this one is absent, use cluster.exists('${kind.toLowerCase()}/${name}').`
+      : 'To assert that an object is absent, use cluster.exists.'
   const lacksSystemPods = isControlPlaneNode(id) && !existingIds.some(isControlPlaneNode)
   let hint = suggestName(id, existingIds)
   if (lacksSystemPods)

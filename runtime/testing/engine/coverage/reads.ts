@@ -10,7 +10,7 @@
  */
 
 import { formatObjectId } from '#api/assumptions/assumption'
-import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { BlindSpots } from '#runtime/actor-system/handles/blind-spots'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { WarningName } from '#runtime/cluster/config/warnings'
@@ -51,6 +51,10 @@ export class Reads extends ReadLog {
   private fields: FieldRead[] = []
   /** Whether the last evaluation was true only because deleted objects report 0 replicas and so on. */
   isVacuous = false
+  /** The list that should have had items, if the last evaluation has called `every` on one that was empty. */
+  private emptyEvery: string | undefined
+  /** The `emptyEvery` of the last evaluation that has counted towards an `eventually`. */
+  private acceptedEmptyEvery: string | undefined
   /** The first deleted object that made the condition vacuously true. */
   private removedObject: string | undefined
   /** The objects that the last evaluation passed to `exists`. */
@@ -86,6 +90,7 @@ export class Reads extends ReadLog {
     this.fields = []
     this.blindSpots.beginEvaluation()
     this.testedForExistence = []
+    this.emptyEvery = undefined
     const result = this.record(evaluate)
     const removed = result === true ? this.listMissingObjects().find(wasRemoved) : undefined
     this.results.add(result)
@@ -106,6 +111,29 @@ export class Reads extends ReadLog {
     return this.fields.some(({ field }) => POD_LIST_FIELDS.includes(field))
   }
 
+  /** Lists the kinds whose status the last evaluation has read, as opposed to their spec, their pods or their number. */
+  listStatusKinds(): Set<string> {
+    const kinds = new Set<string>()
+    const note = (kind: string | undefined, field: string | symbol): void => {
+      if (kind !== undefined && STATUS_FIELDS.has(field)) kinds.add(kind)
+    }
+    for (const { target, field } of this.fields)
+      note(findResourceByAlias(this.cluster.reader.profile, target.resource)?.kind, field)
+    // The fields of API objects and of the items of a list are not recorded, because that would slow every test down.
+    const get = (data: object, field: string | symbol): unknown => {
+      if (field === 'status') note(Reflect.get(data, 'kind'), field)
+      return Reflect.get(data, field)
+    }
+    this.repeatEvaluation({
+      replaceData: (data) => new Proxy(data, { get }),
+      replaceField(object, field, value) {
+        note(object.kind, field)
+        return value
+      },
+    })
+    return kinds
+  }
+
   /** Notes a query of the object `id`, or else of a list. After an existence test, its absence is not vacuous. */
   onQuery(resource: ResourceInfo, id: string | undefined, isExistenceTest: boolean): void {
     this.readsObjects = true
@@ -113,6 +141,15 @@ export class Reads extends ReadLog {
     if (id === undefined) return
     this.object = id
     if (isExistenceTest) this.testedForExistence.push(id)
+  }
+
+  onEmptyEvery(list: string): void {
+    this.emptyEvery = list
+  }
+
+  /** Notes that the last evaluation counts towards an `eventually`, unlike those that look for a regression. */
+  acceptEvaluation(): void {
+    this.acceptedEmptyEvery = this.emptyEvery
   }
 
   /** Notes which cluster's actor system a read was made on, for `findOtherCluster` and `findConstantResult`. */
@@ -189,6 +226,21 @@ export class Reads extends ReadLog {
     )
   }
 
+  /** Returns a warning if an `eventually` has ended on `every` over no nodes, or over none of a workload's pods. */
+  findEmptyEvery(): WarningInput | undefined {
+    const list = this.acceptedEmptyEvery
+    if (list === undefined) return undefined
+    return this.createWarning(
+      'empty-list',
+      {
+        finding: `was true while ${list} was empty`,
+        why: 'every(…) is true for an empty list, so the condition may have checked nothing.',
+        fix: 'also require an item, as in list.length > 0 && list.every(…). If the list may be empty, write list.length === 0 || list.every(…).',
+      },
+      'coverage',
+    )
+  }
+
   /** Returns a warning if the last evaluation may have taken a stopped actor for a running one. */
   findStoppedActor(): WarningInput | undefined {
     const isInvariant = this.kind === 'always'
@@ -243,19 +295,8 @@ export class Reads extends ReadLog {
   findWrongNamespace(listNamespacesWith: (resource: ResourceInfo) => readonly string[]): WarningInput | undefined {
     if (this.hasReadItems) return undefined
     for (const { resource, namespace } of this.emptyLists.values()) {
-      const namespaces = listNamespacesWith(resource)
-      // The cluster's own objects are no sign that the test has put its objects elsewhere.
-      const other = namespaces.find((each) => !each.startsWith('kube-'))
-      if (other === undefined || namespaces.includes(namespace)) continue
-      return this.createWarning(
-        'wrong-namespace',
-        {
-          finding: `read a list that was always empty: the namespace ${namespace} has never had a ${resource.kind}, but ${other} has`,
-          why: 'A check such as every(…) is true for an empty list, so the condition may have checked nothing.',
-          fix: `if you meant the other namespace, pass { namespace: '${other}' } to the query.`,
-        },
-        'coverage',
-      )
+      const problem = describeWrongNamespace(resource, namespace, listNamespacesWith(resource))
+      if (problem !== undefined) return this.createWarning('wrong-namespace', problem, 'coverage')
     }
     return undefined
   }
@@ -313,6 +354,42 @@ export class Reads extends ReadLog {
     return { resource: this.cluster.reader.resolve(resource), namespace, name }
   }
 }
+
+/**
+ * Describes an empty list if objects of its kind have existed only in other namespaces.
+ *
+ * @param namespaces The namespaces that have ever had an object of the resource.
+ */
+export function describeWrongNamespace(
+  resource: ResourceInfo,
+  namespace: string,
+  namespaces: readonly string[],
+): (WarningAdvice & { readonly finding: string }) | undefined {
+  // The cluster's own objects are no sign that the test has put its objects elsewhere.
+  const other = namespaces.find((each) => !each.startsWith('kube-'))
+  if (other === undefined || namespaces.includes(namespace)) return undefined
+  return {
+    finding: `read a list that was always empty: the namespace ${namespace} has never had a ${resource.kind}, but ${other} has`,
+    why: 'A check such as every(…) is true for an empty list, so the condition may have checked nothing.',
+    fix: `if you meant the other namespace, pass { namespace: '${other}' } to the query.`,
+  }
+}
+
+/** The status of an API object, and the fields that the views of workloads take from it. */
+const STATUS_FIELDS = new Set<string | symbol>([
+  'status',
+  'replicas',
+  'readyReplicas',
+  'availableReplicas',
+  'updatedReplicas',
+  'available',
+  'rolledOut',
+  'active',
+  'succeeded',
+  'failed',
+  'complete',
+  'finished',
+])
 
 const CONTROLLER_MANAGER_API_GROUPS = ['apps', 'batch', 'autoscaling', 'policy', 'discovery.k8s.io']
 

@@ -15,6 +15,7 @@ import type { ObjectMirror } from '#runtime/cluster-state/queries/object-mirror'
 import type { NameTracker } from '../coverage/names.ts'
 import { Reads } from '../coverage/reads.ts'
 import { describeAssertion, RunEndedError } from '../errors.ts'
+import { findStoppedController } from './stopped-controllers.ts'
 
 /**
  * A condition: a synchronous function that looks at the cluster and returns a boolean. It may return `undefined`, as
@@ -156,7 +157,8 @@ export class Condition extends Reads {
     if (!this.readsObjects) return undefined
     // A silent controller manager counts only for a status that it maintains. `findProblem(true)` includes that case.
     const problem = freshness.findProblem(this.readsControlledStatus)
-    if (problem === undefined || !this.readsViewPods) return problem
+    if (problem === undefined) return findStoppedController(this.cluster, () => this.listStatusKinds())
+    if (!this.readsViewPods) return problem
     const arePodsStaleToo = freshness.findProblem(false) !== undefined
     return arePodsStaleToo
       ? problem

@@ -10,7 +10,7 @@
 import { formatSimulatedTime, toMilliseconds } from '#actor-model/options/duration'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { addLabel } from '#runtime/cluster-state/queries/read-log'
-import { type Fault, getAnyTrigger } from '#runtime/faults/kinds'
+import { type Fault, getAnyTrigger, getFaultBehaviour } from '#runtime/faults/kinds'
 import { getClusterObservers } from '#runtime/faults/observers'
 import { type FaultHandle, type FaultState, getStartMs, hasTakenEffect, nameChosenPods } from '#runtime/faults/schedule'
 
@@ -37,6 +37,12 @@ export interface TestedPeriod {
 const RECENT_MS = 60_000
 
 type TimedFault = Fault & { readonly start: number }
+
+/** Whether a fault has sent its commands, as `fail-launch` does long before any launch fails. */
+function hasAppliedEffects({ fault, startedAtMs }: FaultState): boolean {
+  const { plan, interceptor } = getFaultBehaviour(fault)
+  return startedAtMs !== undefined && plan !== undefined && interceptor === undefined
+}
 
 export class GeneratedFaults {
   private readonly cluster: Cluster
@@ -94,11 +100,11 @@ export class GeneratedFaults {
   }
 
   /**
-   * Lists the faults needed to repeat the run: those that fired, and those that only selected their target pods,
-   * because the selection can change the run's timing.
+   * Lists the faults needed to repeat the run: those that fired, and those that only selected their target pods or told
+   * an actor what to fail, because both can change the run's timing.
    */
   listFaultsForReplay(): readonly Fault[] {
-    return this.handles.filter(hasTakenEffect).map(nameChosenPods)
+    return this.handles.filter((handle) => hasTakenEffect(handle) || hasAppliedEffects(handle)).map(nameChosenPods)
   }
 
   /** Returns a hint for a failed assertion or command, if a fault acted shortly before it and may be its cause. */

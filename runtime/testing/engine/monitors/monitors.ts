@@ -19,7 +19,7 @@ const requireAtEnd = ({ diagnostics }: RunContext, listChecks: () => readonly Co
 /** Fails a controller that keeps triggering itself, and warns of controllers and webhooks that were never called. */
 export function monitorUserCode(run: RunContext): Monitor {
   const monitor = observeUserCode(run)
-  return requireAtEnd(run, () => monitor.checkCalls())
+  return requireAtEnd(run, () => [...monitor.checkCalls(), ...monitor.selectors.check(run)])
 }
 
 /** Like `monitorUserCode`, but accepts code that was never called, because a matcher's run is only a part of a test. */

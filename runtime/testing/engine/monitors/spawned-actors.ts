@@ -20,6 +20,7 @@ import {
   type TraceRecord,
   type TraceSink,
 } from '#runtime/actor-system/observation/trace'
+import type { ObjectQuery } from '#runtime/cluster-state/diagnosis/missed-changes'
 import { getRole } from '#runtime/cluster-state/names/component-name'
 import { isInjectedStatus } from '#runtime/faults/kinds/requests'
 import {
@@ -31,6 +32,7 @@ import type { CoverageCheck } from '../coverage/names.ts'
 import { createActorLoopSink } from '../loops/actor-loops.ts'
 import { WriteLoopDetector } from '../loops/write-loop.ts'
 import type { Monitor, RunContext } from '../run-context.ts'
+import { CodeSelectors } from './code-selectors.ts'
 import { FAILING_CODE_ADVICE, listUserControllers } from './user-code.ts'
 
 /** Ends the run if an actor is in a loop by itself. That happens at once, so nothing is left for the run's end. */
@@ -44,13 +46,18 @@ export function monitorWriteLoops(run: RunContext): undefined {
   observeActors(run, () => new WriteLoopDetector(controllers).observe, controllers.length > 1)
 }
 
-/** Warns of each watch of an actor whose lists were all rejected, and of each function or command that always failed. */
+/**
+ * Warns of each watch of an actor whose lists were all rejected, of each function or command that always failed, and of
+ * each misspelt label selector.
+ */
 export function monitorActorCalls(run: RunContext): Monitor {
   const problems = new Map<string, CoverageCheck['problem']>()
+  const selectors = new CodeSelectors()
   const recordOutcome: TraceSink = (record, snapshots) => {
     const outcome = findListOutcome(record, snapshots) ?? findCallOutcome(record, snapshots)
     if (outcome === undefined) return
-    const { property, failure } = outcome
+    const { property, failure, emptyLists = [] } = outcome
+    for (const list of emptyLists) selectors.onEmptyList(list)
     const hasSucceeded = failure === undefined || (problems.has(property) && problems.get(property) === undefined)
     problems.set(
       property,
@@ -61,6 +68,7 @@ export function monitorActorCalls(run: RunContext): Monitor {
   return {
     finish() {
       for (const [property, problem] of problems) run.diagnostics.require(property, problem)
+      for (const { id, problem } of selectors.check(run)) run.diagnostics.require(id, problem)
     },
   }
 }
@@ -89,6 +97,8 @@ interface CallOutcome {
   readonly property: string
   /** The warning for the case that no call succeeds, or undefined for a success. */
   readonly failure: string | undefined
+  /** The lists that have found no object. */
+  readonly emptyLists?: readonly ObjectQuery[] | undefined
 }
 
 function findListOutcome({ to }: TraceRecord, { after }: ActorStepSnapshots): CallOutcome | undefined {
@@ -96,7 +106,8 @@ function findListOutcome({ to }: TraceRecord, { after }: ActorStepSnapshots): Ca
   if (watch === undefined) return undefined
   const root = getRootAddress(to)
   const property = `${root} lists ${watch.resource}`
-  if (watch.hasListed) return { property, failure: undefined }
+  const { resource, filter, hasListed, hasMatched } = watch
+  if (hasListed) return { property, failure: undefined, emptyLists: hasMatched ? [] : [{ ...filter, resource }] }
   return watch.listError === undefined ? undefined : { property, failure: describeUnlistedWatch(root, watch) }
 }
 
@@ -112,7 +123,8 @@ function findCallOutcome({ event }: TraceRecord, { before, after }: ActorStepSna
   const name = kind === 'kubectl' ? findKubectlVerb(before) : names.at(-1)
   // Replicas share the name, because a call may rightly succeed only in the leader.
   const property = `every call of "${name}" by the actor ${getRole(root)} failed`
-  if (status === 'done') return { property, failure: undefined }
+  const { emptyLists } = after.xstate as Pick<CallOutcome, 'emptyLists'>
+  if (status === 'done') return { property, failure: undefined, emptyLists }
   if (!suggestsMistake(event, before)) return undefined
   const failure = `Every call of "${name}" by the actor ${getRole(root)} failed. The last error: ${formatChildError(error)}`
   return { property, failure }

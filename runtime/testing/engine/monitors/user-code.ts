@@ -10,10 +10,12 @@ import type { WebhookCall, WebhookResult } from '#machines/control-plane/kube-ap
 import type { RecordEventMessage, SyncFinished } from '#protocol/cache'
 import { isExternalRequest } from '#protocol/external-system'
 import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/observation/trace'
+import type { ReconcilerMemory } from '#runtime/cluster-state/diagnosis/missed-changes'
 import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
 import type { CoverageCheck } from '../coverage/names.ts'
 import { ControllerHotLoopDetector } from '../loops/controller-hot-loop.ts'
 import type { WarningAdvice } from '../verdict.ts'
+import { CodeSelectors } from './code-selectors.ts'
 
 export const listUserControllers = (controllers: ResolvedClusterOptions['controllers']): ControllerDefinition[] =>
   controllers
@@ -22,6 +24,7 @@ export const listUserControllers = (controllers: ResolvedClusterOptions['control
 
 /** Monitors the controllers and webhook functions of a cluster and of its forks. */
 export class UserCodeMonitor {
+  readonly selectors = new CodeSelectors()
   private readonly controllers: readonly ControllerDefinition[]
   private readonly webhooks: readonly string[]
   /** Whether each external system has been called, by name. */
@@ -107,6 +110,8 @@ export class UserCodeMonitor {
       this.recordOutcome(formatWebhookCall((after?.context as WebhookCall | undefined)?.webhook.name), result.error)
     const finished = sent.find((event): event is SyncFinished => event.type === 'sync.finished')
     if (controller === undefined || finished === undefined || finished.outcome === 'gone') return
+    for (const read of (after?.context as ReconcilerMemory | undefined)?.lastCall?.reads ?? [])
+      if (read.objects.length === 0) this.selectors.onEmptyList(read)
     const events = sent.filter((event): event is RecordEventMessage => event.type === 'event.record')
     const failure = finished.outcome === 'failed' ? events.find(({ reason }) => reason === 'ReconcileError') : undefined
     this.recordOutcome(formatReconcile(controller), failure?.message)

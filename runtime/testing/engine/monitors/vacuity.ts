@@ -23,6 +23,7 @@ export function reportVacuousConditions(
   if (run.hasEnded) return
   warnOfLostData(run, noDataSinceMs)
   warnOfUnseenActorStates(run, conditions)
+  warnOfEmptyLists(run, conditions)
 }
 
 /**
@@ -94,4 +95,9 @@ function warnOfUnseenActorStates(run: RunContext, conditions: readonly Condition
     .filter(({ kind }) => kind === 'always')
     .flatMap((condition) => [condition.findStoppedActor(), condition.findUnseenState()])
   for (const warning of warnings) if (warning !== undefined) run.warn(warning)
+}
+
+/** Otherwise "all pods of api are ready" would pass while a quota refuses every pod. */
+function warnOfEmptyLists(run: RunContext, conditions: readonly Condition[]): void {
+  for (const warning of conditions.flatMap((condition) => condition.findEmptyEvery() ?? [])) run.warn(warning)
 }

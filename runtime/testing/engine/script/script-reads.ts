@@ -28,6 +28,8 @@ import { listTrafficGenerators } from '../coverage/traffic.ts'
 import type { RunContext } from '../run-context.ts'
 import type { DiagnosticInput } from '../verdict.ts'
 import { observeActions } from './actions.ts'
+import { AssertedLists } from './asserted-lists.ts'
+import { AssertedStatuses } from './asserted-statuses.ts'
 
 /** The state just before a command or a fault of the script. */
 export interface StateBeforeAction {
@@ -54,6 +56,8 @@ const MAX_SEARCHED_REVISIONS = 1_000
 export class ScriptReads implements ObjectReadListener {
   lastAction: StateBeforeAction | undefined
   readonly stop: () => void
+  readonly lists: AssertedLists
+  readonly statuses: AssertedStatuses
   private readonly run: RunContext
   /** The latest read of each value, oldest first. */
   private readonly reads = new Map<string, ScriptRead>()
@@ -71,6 +75,12 @@ export class ScriptReads implements ObjectReadListener {
   constructor(run: RunContext) {
     const { system, reader } = run.cluster
     this.run = run
+    this.lists = new AssertedLists(run)
+    this.statuses = new AssertedStatuses(
+      run,
+      () => this.lists.assertionCount,
+      (read) => readAgain(run.cluster, read),
+    )
     this.stop = addScriptListener(system, this)
     const stopObserving = observeActions(run.cluster, () => {
       const traffic = listTrafficGenerators(system).map((each) => [each, readTrafficContext(system, each)] as const)
@@ -81,6 +91,8 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   onObjectRead(read: ObjectRead): void {
+    this.lists.onQuery(read)
+    this.statuses.onQuery(read)
     // The script may change the list that it has received.
     this.addObject('value', { ...read, value: Array.isArray(read.value) ? [...read.value] : read.value })
   }
@@ -121,7 +133,10 @@ export class ScriptReads implements ObjectReadListener {
     // The report names the write behind the last entry. For `kubectl get`, which shows its targets, that must be an
     // object. No write explains an error or the output of a container, so there the call itself comes last.
     if (showsTargets) this.onOtherRead(description, () => description)
-    for (const target of targets) this.addSource(target)
+    const sources = targets.map((target) => this.addSource(target))
+    // A command such as `kubectl describe` also makes lists that the script has not asked for.
+    const [only] = sources
+    if (showsTargets && sources.length === 1 && only !== undefined) this.lists.onSearch(only)
     if (!showsTargets) this.onOtherRead(description, () => description)
   }
 
@@ -178,18 +193,21 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   /** Logs the present value of an object or a list from which the output of a command was derived. */
-  private addSource({ resource, namespace, name }: CallRead['targets'][number]): void {
+  private addSource({ resource, namespace, name }: CallRead['targets'][number]): ObjectRead | undefined {
     const { cluster } = this.run
     const info = findResourceByName(cluster.reader.profile, resource)
     // Metrics are served but not stored, so their lists would look empty.
-    if (info === undefined || info.group === 'metrics.k8s.io') return
+    if (info === undefined || info.group === 'metrics.k8s.io') return undefined
     const field = name === undefined ? 'items' : 'object'
     const target = { resource, namespace: (info.namespaced && namespace) || undefined, name, field }
     try {
-      this.addObject('source', { ...target, value: readAgain(cluster, target) })
+      const read = { ...target, value: readAgain(cluster, target) }
+      this.addObject('source', read)
+      return read
     } catch (error) {
       // kubectl may ask for a namespace whose name is invalid, which a query refuses.
       if (!(error instanceof UsageError)) throw error
+      return undefined
     }
   }
 

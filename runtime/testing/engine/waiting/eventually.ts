@@ -21,6 +21,7 @@ import { POLL_ALLOWANCE_MS, PollTimer } from '#runtime/cluster/waits/poll-timer'
 import { describeRestarts, describeUnmetCondition, findRestartedWorkload } from '#runtime/cluster/waits/readiness'
 import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#runtime/cluster/waits/waiting'
 import { type Attempt, describeLastAttempt } from '#runtime/cluster-state/condition'
+import { bindDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
 import { describeEtcdProblems } from '#runtime/cluster-state/queries/etcd-status'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
 import { type FaultState, listScheduledFaults, type ScheduledFault } from '#runtime/faults/schedule'
@@ -106,7 +107,7 @@ export class EventuallyCondition {
 
   constructor(run: EventuallyContext, definition: EventuallyDefinition) {
     this.run = run
-    this.definition = definition
+    this.definition = { ...definition, predicate: bindDefaultNamespace(run.cluster.system, definition.predicate) }
     this.timer = new PollTimer(run.cluster.clock)
     const { name } = definition
     this.interpreter = new ConditionInterpreter(run, 'eventually', name)
@@ -312,6 +313,7 @@ export class EventuallyCondition {
       if (holds && isInTime) this.window ??= new StabilityWindow(cluster, stableForMs)
       this.hasBeenInTime ||= holds && isInTime
       hasBeenTrue ||= holds
+      if (holds) this.condition.acceptEvaluation()
     })
     // With `stableFor: 0`, a false result has kept the window above, because one true state among these is enough.
     if (!hasBeenTrue) this.window = undefined

@@ -97,13 +97,14 @@ function runLoadBalancer(cluster: Cluster): void {
   }
 }
 
-/** Traffic loses its sender with the sender's node, and is stopped. */
+/** Traffic meets a DNS fault, loses its sender with the sender's node, and is stopped. */
 export function runLostSenderScenario(cluster: Cluster): void {
   cluster.kubectl('run client --image=nginx')
   cluster.run('10s')
   const options = { from: 'pod/client', perSecond: 2, timeout: '1s' } as const
   const stopped = cluster.traffic('http://10.96.0.1', options)
   const waiting = cluster.traffic('http://10.96.0.1', options)
+  cluster.faults.inject({ kind: 'fail-dns', duration: '1s' })
   cluster.run('2s')
   stopped.stop()
   cluster.faults.powerOff('node-1')

@@ -63,6 +63,9 @@ export function runNodePoolScenario(cluster: Cluster): void {
   cluster.removeNode('node-6', { drain: false })
   faults.inject({ kind: 'delete-instance', node: 'node-3' })
   cluster.run('2s')
+  faults.inject({ kind: 'fail-launch', pool: 'pool', error: 'out of capacity', duration: '2s' })
+  cluster.addNode()
+  cluster.run('65s')
 }
 
 export const CLUSTER_AUTOSCALER_OPTIONS: ClusterOptions = {

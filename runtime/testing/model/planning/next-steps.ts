@@ -7,6 +7,7 @@ import type { AnyStateMachine } from 'xstate'
 import { groupBy } from '#actor-model/base/collections'
 import { UsageError } from '#actor-model/options/usage-error'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
+import { listStepTimes } from '../paths/model-clock.ts'
 import {
   followEvents,
   formatModelEvent,
@@ -21,7 +22,6 @@ import {
   takeEvent,
 } from '../paths/path.ts'
 import { listStepTransitions } from '../steps/step-claims.ts'
-import { listStepTimes } from '../timers/model-clock.ts'
 import { findWalksOf, hasCheck, type ModelPlan } from './test-plan.ts'
 
 /** Random paths draw a new payload for nearly every step, so only this many are offered for each event. */

@@ -50,6 +50,7 @@ import {
 import { enumeratePaths } from '../paths/enumerated-paths.ts'
 import { followGivenPaths } from '../paths/given-paths.ts'
 import { LazyModel } from '../paths/lazy-model.ts'
+import { schedulePath } from '../paths/model-clock.ts'
 import { planOverlaps } from '../paths/overlap.ts'
 import {
   formatModelEvent,
@@ -65,7 +66,6 @@ import {
 } from '../paths/path.ts'
 import { generateRandomPaths, type WalkOptions } from '../paths/random-paths.ts'
 import { answersEveryEvent, findInvalidAnswer, hasAnswers } from '../steps/answers.ts'
-import { schedulePath } from '../timers/model-clock.ts'
 import { hasTimers } from '../timers/timed-step.ts'
 import { SequencePlanner } from './distinguishing-sequences.ts'
 import { IgnoredEvents } from './ignored-events.ts'

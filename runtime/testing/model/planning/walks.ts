@@ -12,9 +12,9 @@ import { startMachine } from '../../graph/machine-model.ts'
 import type { SearchSettings } from '../../graph/search.ts'
 import type { ParsedModelTest } from '../options/test-options.ts'
 import { LazyModel } from '../paths/lazy-model.ts'
+import { StepTime } from '../paths/model-clock.ts'
 import { type EventChoice, isTimerEvent, type PathSource, type PlannedPath, type PlannedStep } from '../paths/path.ts'
 import { generateWalks, listChoicesToShrink, type WalkOptions } from '../paths/random-paths.ts'
-import { StepTime } from '../timers/model-clock.ts'
 import { IgnoredEvents } from './ignored-events.ts'
 
 const DEFAULT_COUNT = 50

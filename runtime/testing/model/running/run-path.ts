@@ -16,6 +16,7 @@ import { withoutSoftAssertions } from '../../engine/evaluation/vitest-expect.ts'
 import { type Awaitable, inspectTask, isPromiseLike, type Task, waitFor, wrapTask } from '../../engine/task.ts'
 import { createDiagnostic, type Diagnostic, type RunResult } from '../../engine/verdict.ts'
 import { ADVANCE_WITH_CLUSTER, type ParsedModelTest } from '../options/test-options.ts'
+import { listStepTimes, type StepTime } from '../paths/model-clock.ts'
 import {
   formatStepEvent,
   formatStepState,
@@ -30,7 +31,6 @@ import { explainIgnoredEvent } from '../planning/ignored-events.ts'
 import { assertAnswer, type ExpectedAnswer, findExpectedAnswer, hasAnswers } from '../steps/answers.ts'
 import { formatChangedContext, getChangedContext } from '../steps/changed-context.ts'
 import type { LoggedStep } from '../steps/step-log.ts'
-import { listStepTimes, type StepTime } from '../timers/model-clock.ts'
 import { ExternalRun, findRealClock } from './external-run.ts'
 import { listOverlapSites } from './overlap-faults.ts'
 import { findCluster, findSimulation, type PathOutcome, type PathRun, selectActive } from './path-run.ts'
@@ -270,7 +270,10 @@ function* runStep(test: ParsedModelTest, system: unknown, run: PathRun, path: Pl
   } catch (error) {
     if (step.overlap !== undefined && isRefusal(error)) return run.log.complete('refused')
     const mayThrow = step.isIgnored && run instanceof ExternalRun
-    if (!mayThrow || !isRejection(error)) throw error
+    if (!mayThrow) throw error
+    if (error instanceof TypeError) run.log.noteThrown('a TypeError')
+    else if (isAssertionError(error)) run.log.noteThrown('an assertion error')
+    if (!isRejection(error)) throw error
   }
   if (run.hasEnded) return
   run.log.noteActionEnd()

@@ -44,7 +44,7 @@ export async function runWalks(runs: PathRuns, outcomes: readonly PathOutcome[])
     return skip(hasCluster ? undefined : obstacle, [...plan.warnings, ...warnOfUnusedOptions(plan)])
   // The walks send the events that guards refuse.
   const warnings = plan.warnings.filter(({ id }) => id !== 'refused-events')
-  if (!outcomes.every(hasPassed)) return skip('A path did not pass.', warnings)
+  if (!outcomes.every(hasPassed)) return skip(describeUnpassedPaths(plan), warnings)
   const passed: PlannedPath[] = []
   const problems: PathOutcome[] = []
   let last: PathOutcome[] = []
@@ -76,6 +76,12 @@ function addCoveringWalks(plan: ModelPlan, results: WalkResults, covering: reado
     .filter(({ property }) => !(isComplete && property === CUT_PATHS))
   return { ...results, covering, gaps, warnings: [...warnings, ...others] }
 }
+
+/** Random paths have no test cases of their own, so their report comes after the case of the walks. */
+const describeUnpassedPaths = ({ test }: ModelPlan): string =>
+  test.paths === 'random'
+    ? 'One of the random paths, which run before the walks, did not pass. The result of the whole model has the report.'
+    : 'A path did not pass.'
 
 /** Says why thousands of steps might take too long. */
 function findObstacle({ test }: ModelPlan, outcomes: readonly PathOutcome[]): string | undefined {

@@ -18,6 +18,8 @@ export interface LoggedStep {
   readonly status?: 'passed' | 'missed' | 'overlapped' | 'refused'
   /** Set if the step claims a change, by its action or by a timer, and no condition has shown one. */
   readonly unseen?: 'action' | 'timer'
+  /** Set if the action of an ignored event has failed the run by the kind of its exception, which is not a refusal. */
+  readonly thrown?: 'a TypeError' | 'an assertion error'
   /** The simulated time at which the action returned. */
   readonly actedAtMs?: number | undefined
   /** The simulated time at which the step was complete. */
@@ -71,6 +73,10 @@ export class StepLog {
 
   noteActionEnd(): void {
     this.update({ actedAtMs: this.cluster?.clock.now })
+  }
+
+  noteThrown(thrown: NonNullable<LoggedStep['thrown']>): void {
+    this.update({ thrown })
   }
 
   noteUnseen(unseen: NonNullable<LoggedStep['unseen']>): void {

@@ -217,3 +217,16 @@ test('a pass says that images are assumed to exist, which --strict accepts', asy
   const result = await check(file, '--strict', '--experiment', 'deploy')
   expect(result).toMatchObject({ code: 0, out: expect.stringContaining('The check assumed that your images exist') })
 })
+
+test.each([
+  ['warn', 0, /^WARN .*matches no finding.*^PASS/ms],
+  ['off', 0, /^(?!.*matches no finding).*PASS/s],
+  ['fail', 1, /matches no finding.*makes unused-entry fail.*1 warning set to fail/s],
+])('the level %s of a warning in the config file gives the exit code %i', async (level, code, output) => {
+  const settings = '{ experiments: [deploy], suppress: [{ object: Deployment/default/old, reason: gone }] }'
+  const config = write(`${level}.yaml`, `nodes: 1\nwarnings: { unused-entry: ${level} }\ncheck: ${settings}`)
+  const xml = join(directory, `out/${level}.xml`)
+  const result = await check(recreate, '--config', config, '--junit', xml)
+  expect(result).toMatchObject({ code, out: expect.stringMatching(output) })
+  expect(/<(error|failure)/.test(readFileSync(xml, 'utf8'))).toBe(level === 'fail')
+})

@@ -11,10 +11,11 @@ test('createCluster waits for Ready nodes unless ready is false', () => {
   expect([cold.now, cold.revision, cold.get('nodes')]).toEqual([0, 0, []])
 })
 
-test('a cluster without nodes is ready when its API is', () => {
+test('a cluster without nodes is ready when its API accepts a pod', () => {
   const cluster = createCluster({ nodes: 0 })
   expect(cluster.get('ns', 'default')).toBeDefined()
   expect(cluster.kubectl.attempt('get nodes').exitCode).toBe(0)
+  expect(cluster.kubectl.attempt('run web --image=nginx').exitCode).toBe(0)
 })
 
 test('initial objects are applied once the cluster is ready', () => {

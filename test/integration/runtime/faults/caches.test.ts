@@ -4,7 +4,7 @@ import type { InformerCacheChanged } from '#protocol/cache'
 import { replayRecording } from '#runtime/actor-system/replay/record'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { Fault } from '#runtime/faults/kinds'
-import { chooseApiServerToFreeze } from '#runtime/faults/kinds/caches'
+import { chooseApiServerToFreeze, listInformers } from '#runtime/faults/kinds/caches'
 import { findSender } from '#runtime/faults/senders'
 import { web } from '#test/support/fixtures/manifest-check'
 import { forkBalancedCluster, forkCluster } from './clusters.ts'
@@ -54,6 +54,41 @@ test.each<[Fault, RegExp]>([
   [{ kind: 'stale-restart', process: MANAGER, apiserver: 'kube-apiserver/cp-1' }, /controlPlanes: 3/],
 ])('rejects %j', (fault, message) => {
   expect(() => forkCluster().faults.inject(fault)).toThrow(message)
+})
+
+test.each(['stale-cache', 'missed-event'] as const)('%s counts as injected only once it has held a change', (kind) => {
+  const cluster = forkCluster()
+  const fault = cluster.faults.inject({ kind, address: REFLECTOR })
+  cluster.run('3s')
+  expect(fault.injected).toBe(0)
+  applyNamespace(cluster, 'a')
+  cluster.run('1s')
+  expect([fault.injected, cluster.faults.inject({ kind, address: REFLECTOR }).injected]).toEqual([1, 1])
+})
+
+test("stale-cache counts the changes for an API server, and those for the server's own informers", () => {
+  const base = forkCluster()
+  // The server starts its informers for the first aggregated API.
+  const service = { name: 'api', namespace: 'default' }
+  const spec = { group: 'example.com', version: 'v1', groupPriorityMinimum: 1, versionPriority: 1, service }
+  base.apply({
+    apiVersion: 'apiregistration.k8s.io/v1',
+    kind: 'APIService',
+    metadata: { name: 'v1.example.com' },
+    spec,
+  })
+  base.run('1s')
+  const own = listInformers(base).filter(
+    ({ address, resource }) => /apiserver/.test(address) && resource === 'services',
+  )
+  expect(own).toHaveLength(1)
+  for (const address of ['apiserver', ...own.map((informer) => informer.address)]) {
+    const cluster = base.fork()
+    const fault = cluster.faults.inject({ kind: 'stale-cache', address })
+    cluster.kubectl('create service clusterip shop --tcp=80')
+    cluster.run('1s')
+    expect(fault.injected, address).toBe(1)
+  }
 })
 
 test('a resync does not put an old version after a change that is about to arrive', () => {

@@ -108,7 +108,8 @@ describe.each([
     const first = cluster.faults.inject(fault)
     cluster.run('4s')
     expect(probe(cluster)).toEqual(during)
-    expect(first.injected).toBeGreaterThan(0)
+    // An idle cluster has no change for `stale-cache` to hold.
+    expect(first.injected > 0).toBe(fault.kind !== 'stale-cache')
     const second = cluster.faults.inject(fault, GENERATED)
     first.stop()
     cluster.run('1s')

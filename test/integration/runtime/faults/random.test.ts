@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { createCluster } from '#runtime/cluster/create'
 import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition } from '#runtime/faults/kinds'
 import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#runtime/faults/random'
+import { GeneratedFaults } from '#runtime/testing/engine/faults/generated-faults'
 import { forkBalancedCluster, forkCloudCluster, forkCluster, GENERATED, hasCondition } from './clusters.ts'
 
 const PROFILE = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: 60_000, until: 6_000_000 }
@@ -64,7 +65,8 @@ test.each(RANDOM_KINDS)('a random %s is valid, starts, and leaves a cluster that
   }
   cluster.run('2s')
   expect(handle).toMatchObject({ status: 'ended', startedAtMs: fault.start })
-  if (getFaultDefinition(kind).interceptor === undefined) expect(handle.injected).toBeGreaterThan(0)
+  const needsCall = kind === 'fail-launch' || kind === 'throttle-cloud-api'
+  if (getFaultDefinition(kind).interceptor === undefined && !needsCall) expect(handle.injected).toBeGreaterThan(0)
   cluster.run('20s')
   cluster.apply({
     apiVersion: 'v1',
@@ -73,6 +75,14 @@ test.each(RANDOM_KINDS)('a random %s is valid, starts, and leaves a cluster that
     spec: { nodeName: 'node-1', containers: [{ name: 'c', image: 'nginx' }] },
   })
   cluster.runUntil(() => cluster.pod('p').ready, { within: '10m' })
+})
+
+test('a replay includes a fault that has met no call, because its commands change the timing', () => {
+  const cluster = forkCloudCluster()
+  const generated = new GeneratedFaults(cluster)
+  generated.inject([{ kind: 'throttle-cloud-api', perSecond: 1_000, start: cluster.now + 1, duration: 10 }])
+  cluster.run(100)
+  expect([generated.fired, generated.listFaultsForReplay()]).toMatchObject([[], [{ kind: 'throttle-cloud-api' }]])
 })
 
 test.each([

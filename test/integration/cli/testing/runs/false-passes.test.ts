@@ -141,6 +141,11 @@ test('a scenario file that exits while it is loaded is invalid', async () => {
   })
 })
 
+test('draw, which checks nothing, only says that such a file exits', async () => {
+  const { err } = await runCliCommand(drawCommand(), write('exit-draw.ts', 'process.exit(0)'), '--timeline')
+  expect(err).toMatch(/calls process\.exit while it is loaded(?!.*checked)/s)
+})
+
 test('a failure outranks an inconclusive verdict of another scenario', async () => {
   const files = [writeScenario('unchecked', ''), writeScenario('wrong', 'ok(false)')]
   expect([(await check(...files)).code, (await runCliCommand(runCommand(), ...files)).code]).toEqual([1, 1])

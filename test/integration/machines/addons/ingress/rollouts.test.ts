@@ -7,8 +7,8 @@ import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { listRouteTargets } from '#runtime/inspection/summaries/route-targets'
 import { TRAEFIK_ROLLOUTS } from '#test/support/fixtures/routes/recordings'
 import { readText } from '#test/support/repository-files'
+import { deploy, type Rollout, rollOut, URL } from '#test/support/rollout'
 import { IS_SOAK, takeTurns } from '#test/support/soak'
-import { deploy, type Rollout, rollOut, URL } from './rollout.ts'
 
 const GUIDE = readText('docs/guides/rollouts.md')
 const CLASS_NAMES: Record<string, string> = {

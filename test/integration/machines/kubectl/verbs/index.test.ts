@@ -70,6 +70,7 @@ const DEFAULT_OUTPUTS = Object.entries({
   'set env deploy/web A=b': 'deployment.apps/web env updated',
   'set image deploy/web nginx=httpd': 'deployment.apps/web image updated',
   'set resources deploy/web --limits=cpu=1': 'deployment.apps/web resource requirements updated',
+  'set selector service/kubernetes a=b': 'service/kubernetes selector updated',
   'taint node node-1 a=b:NoSchedule': 'node/node-1 tainted',
   'top node': /^NAME +CPU\(cores\) +CPU\(%\) +MEMORY\(bytes\) +MEMORY\(%\) +\n(\S+ +\d+m +\d+% +\d+Mi +\d+% +\n){2,}$/,
   'top pod': /^NAME +CPU\(cores\) +MEMORY\(bytes\) +\nbox +\d+m +\d+Mi +\n$/,
@@ -153,8 +154,18 @@ test('rollouts count revisions above 2^53 exactly', () => {
     '9007199254740993  <none>',
     '9007199254740994  <none>',
   ])
-  expect(copy.kubectl('rollout history deploy/paused --revision=9007199254740993')).toContain('image: httpd')
+  expect(copy.kubectl('rollout history deploy/paused --revision=9007199254740993')).toContain('Image:\thttpd')
   copy.kubectl('rollout undo deploy/paused --to-revision=9007199254740993')
   copy.run('1s')
   expect(copy.kubectl('describe deploy/paused')).toMatch(/revision: "?9007199254740995/)
+})
+
+test('apply --prune deletes what the manifests have dropped, without a warning about the types that it lists', () => {
+  const { kubectl } = cluster.fork()
+  const toManifest = (name: string) => MANIFEST.replace('name: a', `name: ${name}, labels: { set: a }`)
+  kubectl('apply -f -', { stdin: toManifest('old') })
+  expect(kubectl.attempt('apply --prune -l set=a -f -', { stdin: toManifest('new') })).toMatchObject({
+    stdout: 'configmap/new created\nconfigmap/old pruned\n',
+    stderr: '',
+  })
 })

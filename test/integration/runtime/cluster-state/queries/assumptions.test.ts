@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
 import type { Duration } from '#actor-model/options/duration'
 import { SIMULATION_GAPS } from '#api/assumptions/features'
 import { ASSUMPTIONS_PAGE, renderAssumptionsReference } from '#cli/dev/generate/assumptions'
@@ -7,6 +8,8 @@ import { FIDELITY_PAGE, renderFidelityReference } from '#cli/dev/generate/fideli
 import { defineController } from '#runtime/cluster/controller-runtime/define-controller'
 import { formatSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
 import { type Cluster, createCluster, UnmodelledFeatureError } from '#runtime/public-api/index'
+import { runModel } from '#runtime/testing/model/run-model'
+import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { RUN_UPDATE } from '#test/support/update'
 
 const base = createCluster({ nodes: 1, cni: 'flannel' })
@@ -187,6 +190,31 @@ test('unmodelled: "error" rejects unmodelled features and allows assumed behavio
   cluster.apply(pod('image: busybox, command: [ping, web]'))
   expect(() => cluster.fork().run('20s')).toThrow(UnmodelledFeatureError)
   expect(() => cluster.runUntil(() => false, { within: '20s' })).toThrow(UnmodelledFeatureError)
+})
+
+test('unmodelled: "error" rejects a feature that is first used after the last call of a test', () => {
+  const run = (command: string) =>
+    runScenario(
+      scenario('ping', { nodes: 1, unmodelled: 'error' }, ({ apply, eventually }) => {
+        apply(pod(`image: busybox, command: [${command}]`))
+        eventually('the pod exists', (c) => c.pods().length === 1)
+      }),
+    )
+  expect(run('sleep, infinity').status).toBe('passed')
+  expect(() => run('ping, web')).toThrow(UnmodelledFeatureError)
+})
+
+test('unmodelled: "error" rejects a feature that is first used after the last event of a model', async () => {
+  const booted = createCluster({ nodes: 1, unmodelled: 'error' })
+  const run = async (command: string) =>
+    runModel({
+      machine: createMachine({ initial: 'empty', states: { empty: { on: { create: 'created' } }, created: {} } }),
+      setup: () => booted.fork(),
+      events: { create: (c) => void c.apply(pod(`image: busybox, command: [${command}]`)) },
+      states: { empty: (c) => !c.exists('pods'), created: (c) => c.pods().length === 1 },
+    })
+  expect((await run('sleep, infinity')).status).toBe('passed')
+  await expect(run('ping, web')).rejects.toThrow(UnmodelledFeatureError)
 })
 
 test('the reference has one heading for each assumption', () => {

@@ -300,6 +300,16 @@ describe('the status of a container', () => {
     expect(pod.container('proxy')?.restartCount).toBe(0)
   })
 
+  test('refuses a field that has changed since the status was kept, and gives the others', () => {
+    const cluster = booted.fork()
+    const kept = cluster.pod('api').container('app')
+    cluster.faults.crash('pod/api')
+    cluster.runUntil((c) => c.pod('api').container('app')?.restartCount === 1)
+    expect(() => kept?.restartCount).toThrow('"restartCount" of the container app has changed since you queried it')
+    expect(() => cluster.runUntil(() => kept?.restartCount === 0)).toThrow(CHANGED)
+    expect([kept?.name, kept?.image]).toEqual(['app', cluster.pod('api').container('app')?.image])
+  })
+
   test('is shown when a wait for it fails', () => {
     const wait = () =>
       booted.fork().runUntil((c) => c.pod('api').container('app')?.restartCount === 1, { within: '1s' })

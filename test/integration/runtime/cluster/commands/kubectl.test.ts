@@ -75,7 +75,7 @@ test.each<[string, (kubectl: Kubectl) => unknown]>([
   ],
   ['--watch is not simulated', (kubectl) => kubectl.attempt('delete pods --watch')],
   ['as in kubectl patch', (kubectl) => kubectl('edit deploy/web')],
-  ['patch the Service, as in', (kubectl) => kubectl('set selector service/web app=green')],
+  ['--prune-allowlist is not simulated', (kubectl) => kubectl('apply --prune --all --prune-allowlist=core/v1/Pod')],
   ['patch the workload, as in', (kubectl) => kubectl('set serviceaccount deploy/web web')],
   ['unknown flag -f', (kubectl) => kubectl('cordon node-1 -f')],
   ['--list is not simulated', (kubectl) => kubectl('set env deploy/web --list')],
@@ -90,7 +90,10 @@ test.each<[string, (kubectl: Kubectl) => unknown]>([
     'gracePeriod: expected a duration such as 30s or 2m, but got true',
     (kubectl) => kubectl.delete('deploy/web', { gracePeriod: true as never }),
   ],
-  ['"a=b" is not a valid key', (kubectl) => kubectl.annotate('deploy/web', { 'a=b': 'c' })],
+  [
+    '"a=b" is not a valid key: a key cannot begin with "-" or contain "="',
+    (kubectl) => kubectl.annotate('deploy/web', { 'a=b': 'c' }),
+  ],
   ['"replicas" is NaN', (kubectl) => kubectl.patch('deploy/web', { spec: { replicas: NaN } })],
   ['"replicas" is undefined', (kubectl) => kubectl.patch('deploy/web', { spec: { replicas: undefined } })],
 ])('a call is rejected before anything is sent: %s', (message, call) => {

@@ -68,6 +68,7 @@ test.each<[string, RegExp]>([
   ['config set-context --current', /cannot change its context/],
   ...['cordon', 'uncordon', 'drain', 'taint'].map((verb): [string, RegExp] => [`${verb} a`, /nodes are outside/]),
   ['get pods -A', /^kubectl get --all-namespaces.*only its own/],
+  ['apply --prune --all -f a', /^kubectl apply --prune.*also deletes Namespaces/],
   ['get pods --as-group=a', /--as-group.*only as a ServiceAccount/],
   ['get pods --as=x:system:serviceaccount:default:a', /only as a ServiceAccount/],
   ['get pods --as=system:serviceaccount:default:a:b', /only as a ServiceAccount/],

@@ -78,11 +78,28 @@ describe('a metrics-server', () => {
     const limited = { resources: { limits: { cpu: '100m' } } }
     const pods = [web('a'), web('b', limited), web('c', {}, {}, false), web('d', {}, { labels: {} })]
     expect(formatUsages(query(scrapeTwice(pods, [deploymentWithLoad('cpu=1,memory=2Mi')]), 'pods'))).toEqual([
-      'a 520m 65Mi',
-      'b 100m 65Mi',
+      'a 500m 1Mi',
+      'b 100m 1Mi',
       'c 20m 64Mi',
       'd 20m 64Mi',
     ])
+  })
+
+  test.each([
+    ['a load replaces only what it names, in all containers', 'cpu=900m', undefined, 'a 900m 64Mi 0 64Mi'],
+    ['a load stays within the limit of the pod', 'cpu=900m', '300m', 'a 300m 64Mi 0 64Mi'],
+    ['the containers share the limit of the pod', 'memory=8Mi', '30m', 'a 15m 8Mi 15m 0'],
+  ])('%s', (_, load, cpu, expected) => {
+    const containers = ['c', 'd'].map((name) => ({ name, image: 'shop/web:1' }))
+    const pod = makeRunningPod('a', {
+      ready: true,
+      spec: { containers, ...(cpu && { resources: { limits: { cpu } } }) },
+    })
+    const response = running([pod])
+    const listed = containers.map(({ name }) => ({ ...response.reply.containers[0], id: name, metadata: { name } }))
+    const scrape = (actor: Harness) => actor.on({ ...response, reply: { containers: listed } }, { channel: 'node-1' })
+    const actor = scrape(nextScrape(scrape(startScraping([pod], [deploymentWithLoad(load)]))))
+    expect(formatUsages(query(actor, 'pods'))).toEqual([expected])
   })
 
   test('adds what a fault uses, up to the CPU limit, until the fault ends', () => {
@@ -183,7 +200,7 @@ describe('a metrics-server', () => {
       [kwokNode],
     )
     expect([idle.effectsOfType('call'), idle.state]).toEqual([[], 'idle'])
-    expect(formatUsages(query(nextScrape(idle), 'pods'))).toEqual(['a 1001m 1Mi'])
+    expect(formatUsages(query(nextScrape(idle), 'pods'))).toEqual(['a 1 1Mi'])
   })
 })
 

@@ -17,6 +17,18 @@ test('starts another client only while all are busy', () => {
   expect(start().after('request interval').effectsOfType('spawn')).toHaveLength(1)
   expect(start().on(failed(0)).after('request interval').effectsOfType('spawn')).toHaveLength(0)
 })
+test('each request needs a lookup until a minute after a DNS fault, or after the loss of a name server', () => {
+  const at = 86_400_000
+  const needsLookup = (actor: ReturnType<typeof start>, afterMs: number) =>
+    'needsLookup' in findSentEvent<object>(actor.after('request interval', { at: at + afterMs }), 'request.start')
+  const answered = () => start().on({ ...failed(0), nameServer: 'dns' }, { at })
+  const change = (hasDnsFault: boolean) => answered().on({ type: 'traffic.dnsFaultsChanged', hasDnsFault }, { at })
+  const lose = () => answered().on({ type: 'peer.lost', address: 'dns', reason: 'ended' }, { at })
+  expect(answered().effectsOfType('monitor')).toMatchObject([{ address: 'dns' }])
+  expect([needsLookup(answered(), 1), needsLookup(change(true), 60_000)]).toEqual([false, true])
+  for (const disturb of [() => change(false), lose])
+    expect([needsLookup(disturb(), 59_999), needsLookup(disturb(), 60_000)]).toEqual([true, false])
+})
 test('requests that were skipped count as successes only in the look-ahead', () => {
   const skip = (actor: ReturnType<typeof start>) => actor.after('request interval', { at: 86_400_000 + 1_000 }).context
   expect(skip(start())).toMatchObject({ sent: 2, succeeded: 0 })

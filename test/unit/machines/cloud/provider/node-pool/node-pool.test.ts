@@ -90,8 +90,12 @@ test.each([
   expect(interrupted.on(changed('a', 'deleted')).effectsOfType('addHosts')).toEqual([])
 })
 
-test('a pool that restarts with a failed instance is still failing', () => {
-  expectStep(startMachine(nodePoolMachine, { settings: {}, members: [{ name: 'a', error: 'full' }] }), 'failing')
+test('a pool that restarts with a failed instance replaces it, unless launches still fail', () => {
+  const restart = () => startMachine(nodePoolMachine, { settings: {}, members: [{ ...member('a'), error: 'full' }] })
+  expectStep(restart().on({ type: 'pool.launchesChanged', failure: { error: 'full' } }), 'failing')
+  const retried = expectStep(restart().after('retry delay'), 'launching', /instance.delete/)
+  expect(retried.effectsOfType('addHosts')).toMatchObject([{ request: { count: 1, zone: 'z' } }])
+  expect(retried.context.targetSize).toBe(1)
 })
 
 test('a host that is reported twice is one member', () => {

@@ -86,16 +86,38 @@ it.for<[string, object, number]>([
   expect(verdict.coverage.skippedWalks).toBeUndefined()
 })
 
-it.for<[string, Error, string]>([
-  ['an Error', new Error('not paid'), 'passed'],
-  ['a TypeError', new TypeError('undefined is not a function'), 'failed'],
-  ['a failed assertion', new assert.AssertionError({ message: 'differs' }), 'failed'],
-])('the action of an ignored event throws %s', async ([, error, status]) => {
+const getDetails = ({ failures }: ModelVerdict): string => failures[0]?.details.join('\n') ?? ''
+
+it.for<[string, Error, string, RegExp]>([
+  ['an Error', new Error('not paid'), 'passed', /^$/],
+  ['a TypeError', new TypeError('not a function'), 'failed', /threw a TypeError.*plain Error.*filterEvents/s],
+  ['a failed assertion', new assert.AssertionError({ message: 'differs' }), 'failed', /threw an assertion error/],
+])('the action of an ignored event throws %s', async ([, error, status, advice]) => {
   const ship = (system: Order): void => {
     if (system.status !== 'paid') throw error
     system.status = 'shipped'
   }
-  expect((await runModel({ ...createOrderTest(ship), ...FEW })).status).toBe(status)
+  const verdict = await runModel({ ...createOrderTest(ship), ...FEW })
+  expect(verdict.status).toBe(status)
+  expect(getDetails(verdict)).toMatch(advice)
+  expect(getDetails(verdict)).not.toContain('must not change')
+})
+
+it('does not blame the action if an assertion of the state fails after an ignored event', async () => {
+  const verdict = await runModel({
+    ...createOrderTest(shipAlways),
+    states: {},
+    assertions: { '*': ({ status }, { value }) => assert(status === value) },
+  })
+  expect(getDetails(verdict)).toContain('must not change')
+})
+
+it('prints the options that repeat a failing random path, and those to remove', async () => {
+  const test = createOrderTest(() => undefined)
+  const verdict = await runModel({ ...test, ...FEW, paths: 'random' })
+  const printed = /remove count, length and set (paths: .*)/.exec(getDetails(verdict))?.[1]
+  const options: object = new Function(`return { ${printed} }`)()
+  expect(listTypes(await runModel({ ...test, ...options }))).toEqual(['pay ship'])
 })
 
 const faulty = createOrderTest(shipAlways)
@@ -150,6 +172,12 @@ it.for<[string, object, RegExp, RegExp]>([
   ['pass', FEW, /^order: 3 random walks: passed$/, /cover.*: passed$/],
   ['fail', createOrderTest(shipAlways), /^order: 50 random walks: failed$/, /skipped.*"order: 50 random walks" has/],
   ['are skipped', { setup: async () => ({ status: 'open' }) }, /walks: skipped.*a promise/, /cover.*: passed$/],
+  [
+    'follow a failing random path',
+    { ...createOrderTest(() => undefined), paths: 'random' },
+    /walks: skipped. One of the random paths/,
+    /cover.*: failed$/,
+  ],
 ])('gives the walks a test case of their own, if they %s', async ([, test, walks, summary]) => {
   expect(await runLastCases(test)).toEqual([expect.stringMatching(walks), expect.stringMatching(summary)])
 })

@@ -19,7 +19,7 @@ import {
   type PathSource,
   type PlannedPath,
   type PlannedStep,
-} from '../paths/path.ts'
+} from './path.ts'
 
 interface Timer {
   /** The type of the timer's event. */

@@ -6,9 +6,16 @@
  */
 import { uniqueBy } from '#actor-model/base/collections'
 import type { ParsedModelTest } from '../options/test-options.ts'
+import {
+  getLastStep,
+  isTimerEvent,
+  markMidTimer,
+  type PathSource,
+  type PlannedPath,
+  type PlannedStep,
+} from '../paths/path.ts'
 import { listStepTransitions } from '../steps/step-claims.ts'
 import { hasTimers } from '../timers/timed-step.ts'
-import { getLastStep, isTimerEvent, markMidTimer, type PathSource, type PlannedPath, type PlannedStep } from './path.ts'
 
 /** Returns a path for each transition that leaves a timer pending, restarted or not, and for each such timer. */
 export function planMidTimerPaths(test: ParsedModelTest, source: PathSource): PlannedPath[] {

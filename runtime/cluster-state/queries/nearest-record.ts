@@ -1,0 +1,47 @@
+/** Names the DNS record that is nearest to a name that has none, such as `web.default.svc.cluster.local` for `wbe`. */
+
+import { findSimilarName } from '#actor-model/base/nearest'
+import type { ApiObject, Pod, Service } from '#protocol/objects'
+
+const SERVICE_DOMAIN = /\.svc(\.cluster\.local)?\.?$/
+
+/**
+ * Returns undefined if no record is similar, or if the name belongs to a Service that exists.
+ *
+ * @param namespace The namespace of the client, in which short names resolve.
+ */
+export function describeNearestRecord(
+  reader: { list(resource: string, namespace?: string): readonly ApiObject[] },
+  host: string,
+  namespace: string | undefined,
+): string | undefined {
+  if (host === 'localhost' || /^[\d.]+$|:/.test(host)) return undefined
+  const name = host.toLowerCase().replace(SERVICE_DOMAIN, '')
+  const labels = name.split('.')
+  const services = reader.list('services') as readonly Service[]
+  const exists = ([service, serviceNamespace = namespace]: readonly string[]): boolean =>
+    services.some(({ metadata }) => metadata.name === service && metadata.namespace === serviceNamespace)
+  const isOfService = labels.length < 3 && exists(labels)
+  const isOfPodOfService = exists(labels.slice(1))
+  if (labels.length > 3 || isOfService || isOfPodOfService) return undefined
+
+  // Each record can be written with and without its namespace. The client's own namespace wins a tie.
+  const records = new Map<string, string>()
+  for (const { metadata, spec } of services) {
+    const hostnames =
+      spec?.clusterIP === 'None' ? listHostnames(reader.list('pods', metadata.namespace), metadata.name) : []
+    for (const short of [metadata.name, ...hostnames.map((hostname) => `${hostname}.${metadata.name}`)]) {
+      const record = `${short}.${metadata.namespace}`
+      if (!records.has(short) || metadata.namespace === namespace) records.set(short, record)
+      records.set(record, record)
+    }
+  }
+  // Otherwise a public name such as `api.example.com` would count as a longer form of `api`.
+  const candidates = [...records.keys()].filter((each) => each.split('.').length === labels.length)
+  const record = records.get(findSimilarName(name, candidates) ?? '')
+  const isCorrect = record === name || record === `${name}.${namespace}`
+  return record === undefined || isCorrect ? undefined : `The nearest record is ${record}.svc.cluster.local`
+}
+
+const listHostnames = (pods: readonly ApiObject[], subdomain: string): string[] =>
+  (pods as readonly Pod[]).flatMap(({ spec }) => (spec.subdomain === subdomain && spec.hostname) || [])
