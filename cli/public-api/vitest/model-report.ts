@@ -41,7 +41,7 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
     const { verdict, failed, runner } = judged
     const { skippedWalks, skippedMidTimerPaths = [] } = verdict.coverage
     if (verdict.ok && skippedWalks !== undefined)
-      console.info(`${name}: The random walks were skipped. ${skippedWalks}`)
+      console.info(filterText(`${name}: The random walks were skipped. ${skippedWalks}`))
     for (const path of skippedMidTimerPaths) console.info(filterText(`${name}: ${describeSkippedMidTimerPath(path)}`))
     // Node.js's test runner has no task, and runs each test file as the main module of a process.
     const file = task?.file?.filepath ?? process.argv[1] ?? ''
