@@ -58,8 +58,8 @@ const registerCase: RegisterTest = (name, body, timeout) => test(name, { timeout
 
 /**
  * Declares a `node:test` case for each path of a model, and a last case that checks the coverage of the whole model.
- * The random walks of a system in memory are one more case. The options, verdicts and reports are those of `testModel`
- * in `kube-orrery/vitest`. See docs/guides/model-based-testing.md.
+ * Its options, verdicts and reports are those of `testModel` in `kube-orrery/vitest`. See
+ * docs/guides/model-based-testing.md.
  *
  * @example
  * testModel({ machine, cluster: { manifests: 'k8s/' }, events, states })

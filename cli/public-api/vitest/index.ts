@@ -28,8 +28,8 @@ export type { ClusterMatchers }
 
 /**
  * Generates vitest cases from a model, which is an XState machine that describes how your system should behave. Each
- * path through the machine becomes one case, and a last case checks that the paths covered the whole model. The
- * random walks of a system in memory are one more case. See docs/guides/model-based-testing.md.
+ * path through the machine becomes one case, and a last case checks that the paths covered the whole model. See
+ * docs/guides/model-based-testing.md.
  *
  * A failing path is shortened to the events that are needed for the failure. The message gives these events and the
  * seed, and says how to replay and inspect the run. An inconclusive result fails a case too. A case that fails in the

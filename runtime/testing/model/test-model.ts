@@ -13,7 +13,6 @@ import { DEFAULT_STEP_TIMEOUT_MS, type ModelTest } from './options/test-options.
 import { listPathNames } from './path-names.ts'
 import { formatPath, getPathKey, type PlannedPath } from './paths/path.ts'
 import { type ModelPlan, planModelTest } from './planning/test-plan.ts'
-import { formatWalkCount } from './planning/walks.ts'
 import { type CaseAttempt, endRepeatedCase, type RepeatedFailure, ReportedFailures } from './repeated-failures.ts'
 import { type JudgedPaths, ModelRunner } from './run-model.ts'
 
@@ -41,23 +40,13 @@ export interface CaseContext {
   readonly onTestFailed?: unknown
 }
 
-/**
- * A case whose failure another case has reported, or that had nothing to run. It has no verdict in the latter event, or
- * if the model has thrown an exception.
- */
+/** A case whose failure another case has reported. It has no verdict if the model has thrown an exception. */
 interface RepeatedCase {
   readonly repeated: RepeatedFailure
   readonly verdict?: Verdict
 }
 
-/** A case that had nothing to run. */
-interface SkippedCase {
-  readonly skipReason: string
-}
-
 export type JudgedCase = JudgedPaths | RepeatedCase
-
-type JudgeCase = (isRetry: boolean) => Promise<JudgedPaths | SkippedCase>
 
 /** Runs a test case by calling `judge`, and throws unless the verdict is a pass or the case is skipped. */
 export type ModelReporter = (judge: () => Promise<JudgedCase>, context: CaseContext) => Promise<void>
@@ -65,8 +54,8 @@ export type ModelReporter = (judge: () => Promise<JudgedCase>, context: CaseCont
 /**
  * Generates test cases from a model, which is an XState machine that describes how your system should behave. Each path
  * through the machine becomes one case. A last case reports the coverage, any misspelled names, and the shortest
- * failing path. With `paths: 'random'`, the paths have no cases of their own. The random walks of a system in memory
- * are one more case, which is skipped if `setup` returns another kind of system.
+ * failing path. It also takes the random walks of a system in memory. With `paths: 'random'`, only that last case is
+ * registered.
  *
  * In Node.js, a failure on a simulated cluster comes with a command that replays it, and with an HTML report. A case
  * that fails in the same way as an earlier one is skipped.
@@ -101,7 +90,7 @@ export function registerModelCases<M extends AnyStateMachine, S>(
   // A model may keep its handles in variables, so its cases run one after another even in a concurrent suite.
   let previous: Promise<unknown> = Promise.resolve()
   const reported = new ReportedFailures()
-  const register = (name: string, limitMs: number, judge: JudgeCase): void => {
+  const register = (name: string, limitMs: number, judge: (isRetry: boolean) => Promise<JudgedPaths>): void => {
     let attempts = 0
     const judgeInTurn = (context: CaseAttempt['context']): Promise<JudgedCase> => {
       const judged = previous.then(() => judgeAttempt(() => judge(attempts++ > 0), { name, context }, reported))
@@ -133,15 +122,7 @@ export function registerModelCases<M extends AnyStateMachine, S>(
       if (isRetry) runner.forget([path])
       return runner.judgePath(path)
     })
-  const totalTimeoutMs = timeoutMs * plan.paths.flat().length
-  if (plan.getWalks !== undefined)
-    register(names.at(-2) as string, totalTimeoutMs, async (isRetry) => {
-      if (isRetry) runner.forget([])
-      const judged = await runner.judgeWalks()
-      const { walks, skippedWalks = 'Only a system without a cluster takes random walks.' } = judged.verdict.coverage
-      return walks > 0 ? judged : { skipReason: skippedWalks }
-    })
-  register(names.at(-1) as string, totalTimeoutMs, (isRetry) => {
+  register(names.at(-1) as string, timeoutMs * plan.paths.flat().length, (isRetry) => {
     // A path with a case of its own has been retried there.
     if (isRetry && casePaths.length === 0) runner.forget(plan.paths)
     return runner.judgeModel()
@@ -149,12 +130,12 @@ export function registerModelCases<M extends AnyStateMachine, S>(
 }
 
 async function judgeAttempt(
-  judge: () => ReturnType<JudgeCase>,
+  judge: () => Promise<JudgedPaths>,
   attempt: CaseAttempt,
   reported: ReportedFailures,
 ): Promise<JudgedCase> {
   reported.forget(attempt.name)
-  let judged: JudgedPaths | SkippedCase
+  let judged: JudgedPaths
   try {
     judged = await judge()
   } catch (error) {
@@ -163,12 +144,6 @@ async function judgeAttempt(
     const repeated = reported.findRepetition(`error\n${getErrorMessage(error)}`, attempt, formatNote)
     if (repeated === undefined) throw error
     return { repeated }
-  }
-  if ('skipReason' in judged) {
-    // A framework that cannot skip lets the case pass. The last case has the verdict of the whole model.
-    const { context } = attempt
-    const skip = typeof context.skip === 'function' ? context.skip.bind(context) : () => {}
-    return { repeated: { note: judged.skipReason, skip } }
   }
   const { verdict, failed } = judged
   if (verdict.ok) return judged
@@ -191,14 +166,13 @@ function identifyFailure(verdict: Verdict, path: PlannedPath | undefined): { key
 
 const listCasePaths = ({ test, paths }: ModelPlan): readonly PlannedPath[] => (test.paths === 'random' ? [] : paths)
 
-/** Lists the name of each path's case, followed by those of the walks, if there may be any, and of the summary. */
+/** Lists the name of each path's case, followed by that of the summary. */
 export function listCaseNames(plan: ModelPlan): string[] {
   const { test, paths, coverage, isBounded } = plan
   const [noun, verb] = paths.length === 1 ? ['path', 'covers'] : ['paths', 'cover']
   const subject = test.paths === 'random' ? `random ${noun} (seed ${test.seed ?? 1})` : noun
   const summary = `${paths.length} ${subject} ${verb} ${formatModelCoverage(coverage)}${isBounded ? ' (bounded)' : ''}`
-  const walks = plan.getWalks === undefined ? [] : [formatWalkCount(test)]
-  return [...listPathNames(listCasePaths(plan)), ...walks, summary].map((name) => `${test.machine.id}: ${name}`)
+  return [...listPathNames(listCasePaths(plan)), summary].map((name) => `${test.machine.id}: ${name}`)
 }
 
 /** The longest delay that JavaScript timers accept. */

@@ -162,6 +162,6 @@ test('a path that hangs is torn down, and holds up no other', async () => {
   const timeout = { reason: { message: expect.stringContaining('did not finish within 1 ms') } }
   const pass = { status: 'fulfilled' }
   const repeated = { reason: { message: expect.stringContaining('The case "(machine): hang" has the report') } }
-  expect(await Promise.allSettled(bodies.map((body) => body()))).toMatchObject([timeout, pass, pass, pass, repeated])
+  expect(await Promise.allSettled(bodies.map((body) => body()))).toMatchObject([timeout, pass, pass, repeated])
   expect(teardown).toHaveBeenCalledTimes(3)
 })

@@ -20,10 +20,6 @@ import { IgnoredEvents } from './ignored-events.ts'
 const DEFAULT_COUNT = 50
 const DEFAULT_LENGTH = 100
 
-/** Names the walks without planning them, such as `50 random walks`. */
-export const formatWalkCount = ({ count = DEFAULT_COUNT }: ParsedModelTest): string =>
-  `${count} random ${count === 1 ? 'walk' : 'walks'}`
-
 /** The walks of one model, and the steps from which a failing walk is rebuilt while it shrinks. */
 export class Walks implements PathSource {
   /** The path without events, from which `followEvents` starts. `generate` yields the walks. */

@@ -18,8 +18,6 @@ export interface WalkCoverage {
 /** `gaps` and `warnings` replace those of the plan, because the walks test some of what the paths leave out. */
 export interface WalkResults extends Pick<ModelPlan, 'gaps' | 'warnings'> {
   readonly coverage: WalkCoverage
-  /** The last walk, if any was taken. All earlier walks have passed. */
-  readonly last: readonly PathOutcome[]
   /** The walk that did not pass, if there is one. */
   readonly problems: readonly PathOutcome[]
   /** The walks that count towards the coverage of states and transitions. */
@@ -31,7 +29,6 @@ export async function runWalks(runs: PathRuns, outcomes: readonly PathOutcome[])
   const { plan } = runs
   const skip = (reason: string | undefined, warnings: readonly Warning[]): WalkResults => ({
     coverage: { walks: 0, ...(reason !== undefined && { skippedWalks: reason }) },
-    last: [],
     problems: [],
     covering: [],
     gaps: plan.gaps,
@@ -44,20 +41,18 @@ export async function runWalks(runs: PathRuns, outcomes: readonly PathOutcome[])
     return skip(hasCluster ? undefined : obstacle, [...plan.warnings, ...warnOfUnusedOptions(plan)])
   // The walks send the events that guards refuse.
   const warnings = plan.warnings.filter(({ id }) => id !== 'refused-events')
-  if (!outcomes.every(hasPassed)) return skip(describeUnpassedPaths(plan), warnings)
+  if (!outcomes.every(hasPassed)) return skip('A path did not pass.', warnings)
   const passed: PlannedPath[] = []
   const problems: PathOutcome[] = []
-  let last: PathOutcome[] = []
   for (const path of plan.getWalks().generate()) {
     // What the model prints would be repeated for thousands of steps.
     const outcome = await runs.silently(() => runs.execute(path))
-    last = [outcome]
     if (hasPassed(outcome)) passed.push(path)
     else problems.push(outcome)
     if (problems.length > 0) break
   }
   const coverage = { walks: passed.length + problems.length }
-  const results = { coverage, last, problems, covering: [], gaps: plan.gaps, warnings }
+  const results = { coverage, problems, covering: [], gaps: plan.gaps, warnings }
   // Other enumerated paths cover whatever their options allow, but `advance` may have cut a path short.
   const mayCoverMore = plan.test.paths === 'random' || plan.test.advance !== undefined
   return mayCoverMore ? addCoveringWalks(plan, results, passed) : results
@@ -76,12 +71,6 @@ function addCoveringWalks(plan: ModelPlan, results: WalkResults, covering: reado
     .filter(({ property }) => !(isComplete && property === CUT_PATHS))
   return { ...results, covering, gaps, warnings: [...warnings, ...others] }
 }
-
-/** Random paths have no test cases of their own, so their report comes after the case of the walks. */
-const describeUnpassedPaths = ({ test }: ModelPlan): string =>
-  test.paths === 'random'
-    ? 'One of the random paths, which run before the walks, did not pass. The result of the whole model has the report.'
-    : 'A path did not pass.'
 
 /** Says why thousands of steps might take too long. */
 function findObstacle({ test }: ModelPlan, outcomes: readonly PathOutcome[]): string | undefined {

@@ -33,9 +33,7 @@ export const FRONT_ENDS: Readonly<Record<string, FrontEnd>> = {
   async 'in vitest'(modelCase, { verdict, paths }) {
     const runs: RunLog[] = []
     const bodies: (() => Promise<void>)[] = []
-    // The case of the walks has no verdict on a cluster.
-    const test = (name: string, body: () => Promise<void>) => name.endsWith('random walks') || bodies.push(body)
-    testModelWithReports({ ...buildModel(modelCase, { runs }), test })
+    testModelWithReports({ ...buildModel(modelCase, { runs }), test: (_name, body) => bodies.push(body) })
     const statuses: string[] = []
     for (const body of bodies) statuses.push(await body().then(() => 'passed', parseError))
     expect(statuses).toEqual([...paths.map(({ summary }) => summary.status), verdict.status])

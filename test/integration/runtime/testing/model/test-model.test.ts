@@ -42,7 +42,7 @@ describe('model tests', () => {
   it('names the summary of a single path in the singular', () => {
     const names: string[] = []
     testModel({ ...createTest(), paths: 'random', count: 1, test: (name) => names.push(name) })
-    expect(names).toEqual(['door: 1 random walk', expect.stringContaining('1 random path (seed 1) covers')])
+    expect(names).toEqual([expect.stringContaining('1 random path (seed 1) covers')])
   })
 
   it('registers a case per path, and a summary with the shrunk failure', async () => {
@@ -55,10 +55,9 @@ describe('model tests', () => {
       'door: close → lock → unlock → open',
       'door: close',
       'door: close → lock',
-      'door: 50 random walks',
       'door: 3 paths cover 3/3 states, 4/4 transitions',
     ])
-    const [tour, passing, , , summary] = cases.values()
+    const [tour, passing, , summary] = cases.values()
     await expect(tour?.()).rejects.toThrow(
       /^FAIL {2}states: the condition for "\*" is not true\n.*\n.*\n.*\n +2\. open: open\n/,
     )
@@ -111,15 +110,14 @@ describe('the cases of a model', () => {
     const cases = listCases({ setup: fail('no door') })
     const reference = `The model throws the same error as in the case "${cases[0]?.name}".`
     const messages = await Promise.all(cases.map(({ run }) => run()))
-    expect(messages).toEqual(['no door', reference, reference, reference, reference])
+    expect(messages).toEqual(['no door', reference, reference, reference])
     expect(await cases[0]?.run()).toBe('no door')
   })
 
   it.each(['transitions', 'random'])('run again when they are retried, with paths: %s', async (paths) => {
     let isJammed = true
     const close = (door: Door) => Object.assign(door, { state: isJammed ? 'jammed' : 'closed' })
-    const cases = listCases({ ...createTest({ close }), paths, sendIgnoredEvents: false })
-    const first = paths === 'random' ? cases.at(-1) : cases[0]
+    const [first] = listCases({ ...createTest({ close }), paths, sendIgnoredEvents: false })
     expect(await first?.run()).toContain('FAIL')
     isJammed = false
     expect(await first?.run()).toBe('passed')

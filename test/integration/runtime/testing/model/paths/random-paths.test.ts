@@ -121,13 +121,10 @@ describe('walks', () => {
     expect(failures[0]?.steps[0]).toEqual({ event: 'setup', state: 'open', context: { balance: 0 } })
   })
 
-  it('are one test case, besides that of the walks in memory', () => {
+  it('are one test case', () => {
     const names: string[] = []
     testModel({ ...createTest(), test: (name) => names.push(name) })
-    expect(names).toEqual([
-      'account: 30 random walks',
-      'account: 30 random paths (seed 1) cover 2/2 states, 4/4 transitions',
-    ])
+    expect(names).toEqual(['account: 30 random paths (seed 1) cover 2/2 states, 4/4 transitions'])
   })
 
   it('can be followed again from their keys, with payloads that JSON cannot express', () => {

@@ -154,55 +154,12 @@ it.for<[string, object]>([
   expect(listTypes(verdict)).toEqual([Array(7).fill('flip').join(' ')])
 })
 
-/** Runs the cases of a model as `node:test` would, and returns the outcome of each case after those of the paths. */
-async function runLastCases(test: object): Promise<string[]> {
-  const cases = new Map<string, (context: object) => Promise<void>>()
-  testModel({ ...createOrderTest(), ...test, test: (name, body) => cases.set(name, body) })
-  const outcomes: string[] = []
-  for (const [name, body] of cases) {
-    let outcome = 'passed'
-    const context = { diagnostic() {}, skip: (note: string) => (outcome = `skipped. ${note}`) }
-    await body(context).catch(() => (outcome = 'failed'))
-    outcomes.push(`${name}: ${outcome}`)
-  }
-  return outcomes.slice(-2)
-}
-
-it.for<[string, object, RegExp, RegExp]>([
-  ['pass', FEW, /^order: 3 random walks: passed$/, /cover.*: passed$/],
-  ['fail', createOrderTest(shipAlways), /^order: 50 random walks: failed$/, /skipped.*"order: 50 random walks" has/],
-  ['are skipped', { setup: async () => ({ status: 'open' }) }, /walks: skipped.*a promise/, /cover.*: passed$/],
-  [
-    'follow a failing random path',
-    { ...createOrderTest(() => undefined), paths: 'random' },
-    /walks: skipped. One of the random paths/,
-    /cover.*: failed$/,
-  ],
-])('gives the walks a test case of their own, if they %s', async ([, test, walks, summary]) => {
-  expect(await runLastCases(test)).toEqual([expect.stringMatching(walks), expect.stringMatching(summary)])
+it('takes the walks in the last test case', async () => {
+  const bodies: (() => Promise<void>)[] = []
+  testModel({ ...faulty, test: (_, body) => bodies.push(body) })
+  const results = await Promise.allSettled(bodies.map((body) => body()))
+  expect(results.findIndex(({ status }) => status === 'rejected')).toBe(bodies.length - 1)
 })
-
-it('takes the walks only once for their case and the summary', async () => {
-  let setups = 0
-  const setup = (): Order => {
-    setups++
-    return { status: 'open' }
-  }
-  await runModel({ ...createOrderTest(), ...FEW, setup })
-  const ofOneTest = setups
-  await runLastCases({ ...FEW, setup })
-  expect(setups).toBe(2 * ofOneTest)
-})
-
-it.for([{ setup: undefined, cluster: { nodes: 0 } }, { paths: 'shortest' }])(
-  'has no case for walks with %o',
-  (options) => {
-    const names: string[] = []
-    testModel({ ...createOrderTest(), ...(options as object), test: (name) => names.push(name) })
-    expect(names.join()).not.toContain('walk')
-    expect(names.at(-1)).toContain('3/3 states')
-  },
-)
 
 it('does not let filterEvents waive a state', async () => {
   const traversal = { filterEvents: (_: unknown, { type }: { type: string }) => type !== 'ship' }
