@@ -435,8 +435,8 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   {
     file: 'test/integration/model/built-in.test.ts',
     tests: /the coverage has not fallen/,
-    steps: 160_000,
-    reason: 'The sample runs start every built-in machine.',
+    steps: 170_000,
+    reason: 'The sample runs start every built-in machine, and wait until a node pool retries a failed launch.',
   },
   {
     file: 'test/integration/model/faults.test.ts',
