@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#runtime/cluster/cluster'
-import { createCluster } from '#runtime/cluster/create'
+import { createCluster, waitForApiServer } from '#runtime/cluster/create'
 import type { Fault } from '#runtime/faults/kinds'
 import { listChanges } from '#runtime/inspection/changes/changes'
 import { formatCauses } from '#runtime/inspection/explanations/format'
@@ -102,7 +102,8 @@ test.each([
 })
 
 test('the first work of a leader is also explained by the write that waited for it', () => {
-  const cluster = createCluster({ nodes: 0 })
+  const cluster = createCluster({ nodes: 0, ready: false })
+  waitForApiServer(cluster)
   cluster.apply(web())
   cluster.run('2s')
   expect(ask(cluster, 'deployment/web')).toMatch(/kubectl apply[^]*created Lease[^]*created ReplicaSet/)

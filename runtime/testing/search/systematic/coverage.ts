@@ -152,6 +152,9 @@ export function summarizeSearch(
   }
   const singles = countFaultsAtDepth(1)
   const pairs = countFaultsAtDepth(2)
+  // A skipped run tests nothing, but a larger budget would not change that.
+  const hasTriedAll = (depth: number, { run, total }: FaultCount): boolean =>
+    run + withFaults(depth).filter(({ result }) => result.skipReason !== undefined).length >= total
   const referenceRuns = results.flatMap(({ found }) => found?.referenceRun ?? [])
   const writes = new Map(referenceRuns.flatMap(({ chosen }) => chosen.map((name) => [name, 0])))
   for (const name of referenceRuns.flatMap((referenceRun) => referenceRun.writes))
@@ -181,7 +184,7 @@ export function summarizeSearch(
     singles,
     singlesByKind: Object.fromEntries(request.faults.map((kind) => [kind, countFaultsAtDepth(1, kind)])),
     pairs: request.depth === 1 ? undefined : pairs,
-    exhausted: singles.total > 0 && singles.run === singles.total && pairs.run === pairs.total,
+    exhausted: singles.total > 0 && hasTriedAll(1, singles) && hasTriedAll(2, pairs),
     comparedKinds: isCompared ? [...new Set(referenceRuns.flatMap(({ writtenKinds }) => writtenKinds))] : [],
     ...(referenceRuns.some(({ varying }) => varying !== undefined) && {
       varying: [...new Set(referenceRuns.flatMap(({ varying = [] }) => varying))],

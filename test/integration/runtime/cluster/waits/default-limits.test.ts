@@ -5,7 +5,7 @@ import { exploreFaults } from '#runtime/public-api/testing'
 
 test.each([
   ['', 'passed'],
-  ['--timeout=30s', 'failed'],
+  ['--timeout=29s', 'failed'],
 ])('a search that holds a write for 30 s during kubectl wait %s has %s', (flag, status) => {
   const controller = defineController({
     for: { group: 'example.com', kind: 'Topic' },

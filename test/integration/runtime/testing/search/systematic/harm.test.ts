@@ -115,7 +115,9 @@ describe('an accepted condition', () => {
   const accepted = [{ property: 'it starts', reason: 'known' }]
 
   test('is stale after a complete search', () => {
-    const verdict = search((_, { client }) => void client.apply(secret('start')), { accepted, faults: undefined })
+    // After the fault `downtime`, the controller manager waits until its old lease has expired.
+    const options = { accepted, faults: undefined, within: '1m' } as const
+    const verdict = search((_, { client }) => void client.apply(secret('start')), options)
     expect(verdict.warnings).toMatchObject([
       { details: expect.arrayContaining([expect.stringContaining('remove the entry if')]) },
     ])
