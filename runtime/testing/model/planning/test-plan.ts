@@ -260,7 +260,7 @@ function addWaits(test: ParsedModelTest, source: PlannedSource, reject: ThrowIfP
     id: 'timer-order',
     property: CUT_PATHS,
     message: "Some paths end early, because the delays of the model's `after` timers rule out their next step.",
-    why: 'The rest of each such path was not tested, and does not count as covered.',
+    why: 'The rest of each such path was not tested, and is left out of the coverage.',
     fix: 'exclude the impossible orders with traversal.filterEvents.',
   })
   const removeWaits = (path: PlannedPath): PlannedPath => path.filter(({ event }) => !isWaitEvent(event))
