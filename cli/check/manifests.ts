@@ -37,10 +37,12 @@ export interface ManifestCheckFlags extends RunnerFlags, StrictModeFlag, OutputF
   readonly lookAhead?: number | undefined
 }
 
-/** Flags override the `check` section of the config file. */
+/** Flags override the `check` section of the config file, which overrides its `warnings`. */
 function resolveSettings(flags: ManifestCheckFlags): ResolvedCheckSettings {
   const { experiment, allowUntested, failOn, failOnExisting, maxFailedRequests, maxOutage, timeout, verify } = flags
+  const failsOnEveryWarning = flags.loadedConfig?.values.warnings?.['*'] === 'fail'
   return resolveCheckSettings({
+    ...(failsOnEveryWarning && { failOn: 'warning' }),
     ...flags.loadedConfig?.values.check,
     ...(experiment && { experiments: experiment }),
     ...(allowUntested && { allowUntested }),

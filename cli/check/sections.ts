@@ -118,7 +118,7 @@ const listComparisonSections = ({ base, fixed, repository }: ReportedCheck): Sec
 ]
 
 /** Lists the untested objects, except those that a warning or an inconclusive result already mentions. */
-function listUntested({ untested, warnings, inconclusive }: ManifestCheckReport): string[] {
+export function listUntested({ untested, warnings, inconclusive }: ManifestCheckReport): string[] {
   const remarks = [...warnings, ...inconclusive]
   const others = untested.filter(
     ({ experiment, object, requestsOnly }) =>

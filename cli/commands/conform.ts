@@ -39,7 +39,7 @@ export const conformCommand = () =>
     .argument('<file>', 'the output of kubectl get KIND --watch --output-watch-events -o json, or - for standard input')
     .addOption(createStateOption())
     .action(async (name, file, flags) => {
-      const machine = await loadMachine(name, { prefersLifecycle: true })
+      const machine = await loadMachine(name, { preference: 'lifecycle' })
       const [path = ''] = name.split('#')
       const state =
         (await loadStateFunction(flags.state)) ?? (isModulePath(path) ? await importStateFunction(path) : undefined)

@@ -16,14 +16,17 @@ export const formatFaultCommands = (heading: string, commands: readonly FaultCom
     commands.map(({ name, usage, summary }) => [`${name} ${usage}`, summary]),
   )
 
-export const listTopicOptions = (topic: HelpTopic): Option[] =>
-  createCommandWithInputFlags(topic).options.filter((option) => findHelpTopic(option) === topic)
+export async function listTopicOptions(topic: HelpTopic): Promise<Option[]> {
+  // Other commands import this file, and must not load the diagrams with it.
+  const command = topic === 'drawing' ? (await import('./draw.ts')).drawCommand() : createCommandWithInputFlags(topic)
+  return command.options.filter((option) => findHelpTopic(option) === topic)
+}
 
-export function formatHelpTopic(topic: HelpTopic): string {
+export async function formatHelpTopic(topic: HelpTopic): Promise<string> {
   const { heading } = HELP_TOPICS[topic]
   if (topic === 'faults') return formatFaultCommands(heading, listFaultKindHelp())
   return formatList(
     heading,
-    listTopicOptions(topic).map(({ flags, description }) => [flags, description]),
+    (await listTopicOptions(topic)).map(({ flags, description }) => [flags, description]),
   )
 }

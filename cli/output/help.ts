@@ -1,4 +1,4 @@
-/** The layout of `--help`. Options that many commands share are left out of it, and have a page of their own. */
+/** The layout of `--help`. Options that many commands share, or that few users need, have a page of their own. */
 import { type CommandUnknownOpts, Help, type HelpConfiguration, type Option } from '@commander-js/extra-typings'
 
 /** The pages of `orrery help TOPIC`. An option appears on a page if its help group is the page's heading. */
@@ -8,6 +8,7 @@ export const HELP_TOPICS = {
     heading: 'Manifest options:',
     summary: 'options for reading manifests, such as --namespace and --values',
   },
+  drawing: { heading: 'Drawing options:', summary: 'rarer options of draw, such as --all and --pods-in' },
   faults: { heading: 'Kinds of fault:', summary: 'the kinds of fault' },
 } as const
 

@@ -10,7 +10,10 @@ import { describeStatechart, type Statechart } from '#runtime/diagrams/statechar
 import { hasTestResults, renderStatechartSvg } from '#runtime/diagrams/statechart/render-svg'
 import type { DiagramTheme } from '#runtime/diagrams/svg'
 import { escapeXml } from '#runtime/diagrams/text'
-import { groupMachines } from './machine-groups.ts'
+import { type ComponentMachines, groupMachines } from './machine-groups.ts'
+
+/** The index of the reference, which is the site's gallery, opens with these. */
+const MAIN_COMPONENTS = ['kube-apiserver', 'etcd', 'kube-scheduler', 'kube-controller-manager', 'kubelet', 'kube-proxy']
 
 const createTables = ({ states, transitions }: Statechart) => [
   {
@@ -156,7 +159,7 @@ export async function renderStatechartReference(layOut = layoutAllStatechartView
   }
   for (const { component } of groups)
     if (findComponent(component) !== undefined) files.set(toPictureFile(component), await drawStatechart(component))
-  const sections = groups.map(({ component, entries, instances }) =>
+  const sections = putMainComponentsFirst(groups).map(({ component, entries, instances }) =>
     [
       `\n## ${component}\n`,
       ...introduceComponent(component, files),
@@ -169,6 +172,11 @@ export async function renderStatechartReference(layOut = layoutAllStatechartView
     'README.md',
     `# Statecharts\n\nGenerated from the machines by \`npm run update\`.\n${sections.join('')}`,
   )
+}
+
+function putMainComponentsFirst(groups: readonly ComponentMachines[]): ComponentMachines[] {
+  const main = MAIN_COMPONENTS.flatMap((name) => groups.filter(({ component }) => component === name))
+  return [...main, ...groups.filter((group) => !main.includes(group))]
 }
 
 const toPictureFile = (component: string): string => `component-${component}.svg`

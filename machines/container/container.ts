@@ -7,7 +7,7 @@
  */
 
 import { contextFromInput } from '#actor-model/contract'
-import { declareWait } from '#protocol/causes'
+import { declareExpiry, declareWaits } from '#protocol/causes'
 import type { ContainerInput } from '#protocol/workload'
 import { createContainerContext } from './container-context.ts'
 import { containerSetup } from './container-setup.ts'
@@ -184,7 +184,7 @@ export const containerMachine = containerSetup.createMachine({
           guard: 'stop is not cancelled',
           target: 'exited',
           actions: 'send SIGKILL',
-          meta: declareWait((seconds) => `the grace period of ${seconds}s expired`),
+          meta: declareExpiry((seconds) => `the grace period of ${seconds}s expired`),
         },
       },
       on: {
@@ -258,6 +258,22 @@ export const containerMachine = containerSetup.createMachine({
     deleted: { type: 'final' },
   },
   meta: {
+    ...declareWaits({
+      'start delay': "the container's start",
+      'memory allocation time': "the growth of the container's memory",
+      'time until ready': "the program's start-up",
+      'bind retry delay': "the program's retry to bind its port",
+      'grace period': "the pod's termination grace period",
+      'shutdown time': "the program's shutdown",
+      'program.exited': "the program's run time",
+      'health.changed': "a change in the program's health",
+      'script.due': "a sleep in the container's script",
+      'tail.due': 'new lines in a followed file',
+      'exec.expired': 'a command in the container that timed out',
+      'log.due': "the container's next line of log",
+      'probe.mayDiffer': "a change in the program's health",
+      'response.due': "the program's response time",
+    }),
     ...FAULT_CAUSES,
     slide: {
       title: 'The life of a container',

@@ -53,7 +53,8 @@ export const podUnitMachine = setup({
   },
 }).createMachine({
   id: 'pod-unit',
-  description: "Runs one process for as long as its system pod's container runs.",
+  description:
+    "Runs one process for as long as its system pod's container runs, unless a fault keeps it down. The event peer.lost means that the process has exited.",
   context: contextFromInput((input: HostUnitInput) => ({
     ...input,
     containers: [],

@@ -10,6 +10,7 @@ import {
 } from '#actor-model/contract'
 import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { DrainFlow, KubectlInput } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
 import {
@@ -148,6 +149,11 @@ export const kubectlDrainMachine = setup({
   id: 'kubectl-drain',
   description:
     'kubectl drain, once the node is cordoned: evicts its pods one at a time, then waits for their deletion.',
+  meta: declareWaits({
+    'command timeout': "kubectl's --timeout",
+    'next eviction retry': "kubectl's retry of a refused eviction",
+    'poll interval': "kubectl's next check that the pods are gone",
+  }),
   context: contextFromInput((input: KubectlInput<DrainFlow>) => ({
     ...input,
     output: NO_OUTPUT,

@@ -16,6 +16,7 @@ import { getFeatures } from '#api/versions/features'
 import { isConflict, isNotFound, isUnavailable } from '#client/errors'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiDiscoverResponse, ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import {
   getFlowAddress,
   getKubectlMachineId,
@@ -126,6 +127,7 @@ export const kubectlMachine = setup({
 }).createMachine({
   id: 'kubectl',
   description: 'A kubectl command line: sends the requests that its verb builds, and runs its flows.',
+  meta: declareWaits({ 'poll interval': "kubectl's next check" }),
   context: contextFromInput((input: KubectlInput<KubectlCommandLine>, delivery) => ({
     ...input,
     ...computeProgress(input, getFeatures(delivery), { view: 'start', at: delivery.at, skewMs: delivery.skewMs }),

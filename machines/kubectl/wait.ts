@@ -12,6 +12,7 @@ import {
 import { isUnavailable } from '#client/errors'
 import { buildListRequest, buildWatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { KubectlInput, KubectlTarget, WaitFlow } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { appendFailure, appendOutputLine, type KubectlContext, NO_OUTPUT, reportExit, toApiFailure } from './output.ts'
@@ -84,6 +85,10 @@ export const kubectlWaitMachine = setup({
 }).createMachine({
   id: 'kubectl-wait',
   description: 'The wait of kubectl wait, rollout status and delete: watches one object until a condition holds.',
+  meta: declareWaits({
+    'command timeout': "kubectl's --timeout",
+    'retry delay': "kubectl's retry of a request",
+  }),
   context: contextFromInput((input: KubectlInput<WaitFlow>) => ({
     ...input,
     output: NO_OUTPUT,

@@ -52,7 +52,7 @@ import { type ListedNodeView, listNodeViews, NODE_VIEW, type NodeView } from '#r
 import { ObjectReader } from '#runtime/cluster-state/queries/object-reader'
 import { queryView } from '#runtime/cluster-state/queries/object-view'
 import { type ListedPodView, listPodViews, POD_VIEW, type PodView } from '#runtime/cluster-state/queries/pod-view'
-import { toQueryResult } from '#runtime/cluster-state/queries/reads'
+import { toQueryResult, toWatchedResult } from '#runtime/cluster-state/queries/reads'
 import { createReleaseView, type ReleaseView } from '#runtime/cluster-state/queries/release-view'
 import type {
   Manifests,
@@ -272,9 +272,10 @@ export class Cluster {
    * report the usage.
    *
    * The load replaces the pods' idle usage of the resources that it names, such as the `cpu` of an image description.
-   * Faults and `traffic` add to it. The CPU usage stays within the limits of the container and of the pod.
+   * Faults and `traffic` add to it. The usage stays within the limits of the container and of the pod.
    *
-   * The usage does not slow the pods down. To overload pods, send `traffic` to an image that has a `cpuPerRequest`.
+   * The load neither slows the pods down nor kills them. To overload pods, send `traffic` to an image that has a
+   * `cpuPerRequest`. To exhaust their memory, inject the fault `consume-memory`.
    *
    * @param object A Deployment, StatefulSet, ReplicaSet or ReplicationController, such as `deployment/web`.
    * @param load Quantities such as `{ cpu: '2', memory: '1Gi' }`. Omit it to remove the load.
@@ -444,7 +445,7 @@ export class Cluster {
   /** Lists the objects of a custom resource: `cluster.get<Website>('websites')`. */
   get<T extends ApiObject = ApiObject>(kind: string, options?: ListOptions): T[]
   get(...args: unknown[]): unknown {
-    return toQueryResult(this.queries.get(args))
+    return toWatchedResult(this.system, this.queries.get(args))
   }
 
   /**

@@ -5,6 +5,7 @@
  */
 
 import { groupToMap } from '#actor-model/base/collections'
+import { PAGE_SIZE } from './page.ts'
 import { type Figure, getSlideScale, MAX_FIGURE_SIZE } from './slides.ts'
 import { layoutFlow } from './statechart/flow.ts'
 import type { StatechartLayout } from './statechart/layout.ts'
@@ -63,7 +64,8 @@ const MARGIN_PX = 14
 const PADDING_PX = 8
 const GAP_PX = 10
 const MIN_COLUMN_WIDTH_PX = 270
-const DEFAULT_WIDTH_PX = MAX_FIGURE_SIZE.width + 2 * MARGIN_PX
+/** The width of a picture whose flow just fits on a slide. */
+export const SLIDE_WIDTH_PX = MAX_FIGURE_SIZE.width + 2 * MARGIN_PX
 const TITLE_SCALE = 1.6
 const PURPOSE_SCALE = 1.2
 /** A narrow figure is magnified more, and a dense one holds more boxes. */
@@ -84,15 +86,15 @@ const listBoxRules: ExtraRules = (colors) => [
 ]
 
 /** Lays out the flow of a picture that is `widthPx` wide. */
-export const layoutComponentFlow = (flow: StatechartView, widthPx = DEFAULT_WIDTH_PX): Promise<StatechartLayout> =>
+export const layoutComponentFlow = (flow: StatechartView, widthPx = PAGE_SIZE.width): Promise<StatechartLayout> =>
   layoutFlow(flow, widthPx - 2 * MARGIN_PX)
 
-/** @param options.widthPx Decides the number of columns. The picture is wider only if its flow is. Default 1,078. */
+/** @param options.widthPx Decides the number of columns. The picture is wider only if its flow is. Default: a page. */
 export function renderComponentSvg(
   picture: ComponentPicture,
   options: { readonly theme?: DiagramTheme | undefined; readonly widthPx?: number | undefined } = {},
 ): string {
-  const widthPx = Math.max((options.widthPx ?? DEFAULT_WIDTH_PX) - 2 * MARGIN_PX, picture.main?.flow.width ?? 0)
+  const widthPx = Math.max((options.widthPx ?? PAGE_SIZE.width) - 2 * MARGIN_PX, picture.main?.flow.width ?? 0)
   const columns = Math.max(1, Math.floor(widthPx / MIN_COLUMN_WIDTH_PX))
   const blocks = [
     magnify(renderLines([picture.title].filter(Boolean), 'heading'), TITLE_SCALE),

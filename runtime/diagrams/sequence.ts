@@ -17,6 +17,8 @@ export interface SequenceMessage {
    */
   readonly kind?: 'command' | 'fault' | 'recovery' | 'note' | 'skip' | 'watch' | 'wait' | 'fold'
   readonly isFailure?: boolean
+  /** @internal Set for the last of many like messages, which is drawn only because no other follows it. */
+  readonly isLastOfRoutine?: true
   /** The lane whose request a note belongs to. */
   readonly onBehalfOf?: string
   /** The row's number, from 1. Rows that span all lanes, and folded rows, have none. */

@@ -45,6 +45,21 @@ export function wrapText(text: string, widthPx: number): string[] {
   return lines
 }
 
+/** Cuts a word that is longer than a line, such as an image digest, into pieces that fill whole lines. */
+export function splitLongWord(word: string, widthPx: number, style: TextStyle = 'body'): string[] {
+  if (measureText(word, style) <= widthPx) return [word]
+  const pieces = ['']
+  for (const character of word) {
+    if (measureText(pieces.at(-1) + character, style) > widthPx) pieces.push('')
+    pieces[pieces.length - 1] += character
+  }
+  return pieces
+}
+
+/** Like `wrapText`, for a picture whose width is fixed, so that even a single word must not be longer than a line. */
+export const wrapFootnote = (text: string, widthPx: number): string[] =>
+  wrapText(text, widthPx).flatMap((line) => splitLongWord(line, widthPx))
+
 /** Escapes text for XML or HTML content and double-quoted attributes. Control characters are dropped. */
 export const escapeXml = (text: string): string =>
   text
@@ -55,11 +70,16 @@ export const escapeXml = (text: string): string =>
     .replaceAll('"', '&quot;')
 
 /** Shortens text to `widthPx` with an ellipsis at one end. Returns `''` if fewer than three characters would remain. */
-export function truncateText(text: string, widthPx: number, side: 'start' | 'end' = 'end'): string {
-  if (measureText(text) <= widthPx) return text
+export function truncateText(
+  text: string,
+  widthPx: number,
+  side: 'start' | 'end' = 'end',
+  style: TextStyle = 'body',
+): string {
+  if (measureText(text, style) <= widthPx) return text
   for (let length = Math.min(text.length, Math.floor(widthPx / 2)); length >= 3; length--) {
     const shortened = side === 'end' ? `${text.slice(0, length)}…` : `…${text.slice(-length)}`
-    if (measureText(shortened) <= widthPx) return shortened
+    if (measureText(shortened, style) <= widthPx) return shortened
   }
   return ''
 }

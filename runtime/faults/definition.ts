@@ -15,7 +15,7 @@ import type { Address, Effect, Recipient } from '#actor-model/contract'
 import { nameSchema } from '#actor-model/options/faults'
 import { closedObject } from '#base/schema'
 import type { CallFault } from '#machines/container/node-process/types'
-import type { ApiRequest, ApiVerb } from '#protocol/api'
+import type { ApiRequest, ApiVerb, WatchEvents } from '#protocol/api'
 import type { ExternalRequest } from '#protocol/external-system'
 import type { Pod } from '#protocol/objects'
 import type { EventQueueItem, ExternalOperation } from '#runtime/actor-system/actor-system'
@@ -38,12 +38,15 @@ export interface FaultContext extends ClusterHosts {
   sumValues(target: string): number
   /** Sends a request on behalf of the fault. The response is passed to `findRejection`. */
   call(server: Address, request: EventObject): void
+  /** Counts the fault as injected, for an effect with `isShownBy` that has acted without any message. */
+  markInjected(): void
 }
 
 /** An effect of another active fault on the same target. */
 export interface RemainingEffect {
   readonly value: FaultEffect['value']
   apply(): void
+  markInjected(): void
 }
 
 /** What a fault does to one target. Forks share effects, so the functions must not capture a cluster. */
@@ -104,6 +107,8 @@ export interface Interceptor<F, Request = ApiRequest> {
   matches(fault: F, request: Request, scope: FaultScope): boolean
   /** Returns whether a matching request would fail without the fault too, so that it does not count as injected. */
   failsAnyway?(fault: F, request: Request, scope: FaultScope): boolean
+  /** If set, a watch does not count as injected. Each of its events counts that passes this test and is not delivered. */
+  countsEvent?(event: EventObject): boolean
   onRequest(fault: F, exchange: Exchange<Request>): boolean
   onResponse?(fault: F, exchange: Exchange<Request>, response: EventObject): boolean
   /** Takes the place of both handlers for a program's outgoing request. Without it, the fault spares those. */
@@ -227,9 +232,16 @@ export function tellActor<E extends EventObject>(
 
 /** Starts a further fault, with the owner of the one that is being applied or reverted. */
 export function injectNested({ system, owner }: FaultContext, fault: object): void {
-  const event = { type: 'inject', fault, owner }
+  const event = { type: 'inject', fault, owner, isNested: true }
   system.operate({ op: 'fault', event })
 }
+
+/** The `isShownBy` of an effect that no message reveals. Its fault counts only through `markInjected` or another effect. */
+export const isNeverShown = (): boolean => false
+
+/** Whether an event of a watch tells of a changed object, or of the end of the watch. A bookmark tells of neither. */
+export const isWatchChange = (event: EventObject): boolean =>
+  event.type !== 'watch.events' || (event as WatchEvents).changes.length > 0
 
 type Action = (context: FaultContext) => void
 

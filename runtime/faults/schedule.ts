@@ -48,8 +48,8 @@ export interface FaultState {
   /** Whether the fault has yet to start, is in effect, or is over. */
   readonly status: 'pending' | 'active' | 'ended'
   /**
-   * How often the fault has taken effect. For a fault on API requests, this is the number of requests or watches that
-   * it has affected.
+   * How often the fault has taken effect. For a fault on API requests, this is the number of requests or watch events
+   * that it has affected.
    */
   readonly injected: number
   /**
@@ -94,6 +94,8 @@ export interface OpenExchange {
 export interface ScheduledFault extends FaultState {
   /** The fault as it was injected. An aimed `fault` changes when it starts. */
   readonly original: Fault
+  /** Whether another fault has started this one, as a part of its own effect. */
+  readonly isNested?: boolean
   /** The user's code on which a generated fault has acted. */
   readonly hits?: readonly UserCode[]
   /** Whether a connection stays silent until `endsAtMs`, although the fault has ended and affects no further call. */
@@ -123,7 +125,7 @@ export interface ScheduledFault extends FaultState {
 }
 
 export type FaultCommand =
-  | { readonly type: 'inject'; readonly fault: Fault; readonly owner: FaultOwner }
+  | { readonly type: 'inject'; readonly fault: Fault; readonly owner: FaultOwner; readonly isNested?: true }
   | { readonly type: 'start' | 'end' | 'release'; readonly id: number }
   /** Frees the targets of `fault` from the script's faults of the given kinds. */
   | { readonly type: 'repair'; readonly fault: Fault; readonly kinds: readonly FaultKind[] }
@@ -387,8 +389,13 @@ export class FaultSchedule {
     const remaining = this.listEffects(effect.target).map(({ id, other }) => ({
       value: other.value,
       apply: () => other.apply(this.getContext(id)),
+      markInjected: () => this.markInjected(id),
     }))
     effect.revert?.(context, remaining)
+  }
+
+  private markInjected(id: number): void {
+    if (this.get(id).injected === 0) this.update(id, { injected: 1 })
   }
 
   private listEffects(target: string) {
@@ -427,7 +434,8 @@ export class FaultSchedule {
     const sumValues = (target: string): number =>
       this.listEffects(target).reduce((sum, { other }) => sum + Number(other.value), 0)
     const description = faultId === 0 ? '' : describeFault(this.get(faultId).fault)
-    return { system, options, faultId, description, owner, hasExpired, isHeld, sumValues, call }
+    const markInjected = (): void => this.markInjected(faultId)
+    return { system, options, faultId, description, owner, hasExpired, isHeld, sumValues, call, markInjected }
   }
 
   private save(faults: readonly ScheduledFault[]): void {

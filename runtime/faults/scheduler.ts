@@ -99,6 +99,7 @@ function execute(schedule: FaultSchedule, command: FaultCommand): void {
   switch (command.type) {
     case 'inject': {
       const { id, startsAtMs } = schedule.get(schedule.add(command.fault, command.owner))
+      if (command.isNested) schedule.update(id, { isNested: true })
       if (startsAtMs === undefined) return
       return startsAtMs > now ? schedule.setTimer('start', id, startsAtMs) : start(schedule, id)
     }
@@ -340,7 +341,8 @@ function applyIfMatching<T>(schedule: FaultSchedule, id: number, open: OpenExcha
   if (followed.some(({ number }) => number === open.number)) return undefined
   const { skip = 0, times } = fault as { readonly skip?: number; readonly times?: number }
   const isSkipped = matched < skip
-  const counts = !isSkipped && !interceptor.failsAnyway?.(fault, open.request, scope)
+  const countsByEvent = interceptor.countsEvent !== undefined && (open.request as ApiRequest).verb === 'watch'
+  const counts = !isSkipped && !countsByEvent && !interceptor.failsAnyway?.(fault, open.request, scope)
   schedule.update(id, { matched: matched + 1, injected: counts ? injected + 1 : injected })
   if (isSkipped) return undefined
   if (firstRequest === undefined) schedule.update(id, { firstRequest: open.request })
@@ -380,8 +382,10 @@ function interceptResponse(schedule: FaultSchedule, item: EventQueueItem, skippe
     const { findRejection } = getFaultBehaviour(fault)
     const problem = findRejection?.(item.event)
     if (findRejection) schedule.update(id, problem === undefined ? { injected: injected + 1 } : { problem })
-    if (getInterceptor(fault)?.onResponse?.(fault, createExchange(schedule, id, open, item), item.event) === false)
-      return false
+    const interceptor = getInterceptor(fault)
+    if (interceptor?.onResponse?.(fault, createExchange(schedule, id, open, item), item.event) !== false) continue
+    if (interceptor.countsEvent?.(item.event)) schedule.update(id, { injected: injected + 1 })
+    return false
   }
   return true
 }

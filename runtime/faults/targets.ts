@@ -78,7 +78,10 @@ export function createUnknownNameError(
   names: readonly string[],
   maxListed = 12,
 ): UsageError {
-  return new UnknownNameError(`there is no ${what} "${name}"; ${adviseOnName(name, names, maxListed)}`, name)
+  return new UnknownNameError(
+    `there is no ${what} "${abbreviateInput(name)}"; ${adviseOnName(name, names, maxListed)}`,
+    name,
+  )
 }
 
 /** Returns the end of a message about an unknown name: a similar name, the names to choose from, or both. */

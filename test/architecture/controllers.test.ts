@@ -37,7 +37,7 @@ test('every folder of a controller is in the list of controllers', () => {
 test('every controller has a main flow', () => {
   const controllers = builtInMachines.map(({ id }) => id).filter((id) => id.endsWith('-controller'))
   expect(controllers.length).toBeGreaterThan(50)
-  const lacksFlow = (name: string) => findBuiltInMachine(name, false).machine.root.meta?.slide?.states === undefined
+  const lacksFlow = (name: string) => findBuiltInMachine(name).machine.root.meta?.slide?.states === undefined
   const advice = `In its folder in ${CONTROLLERS}, pass "flow" to createReconcilerMachine, or give its statechart a meta.slide`
   expect(controllers.filter(lacksFlow), advice).toEqual([])
 })

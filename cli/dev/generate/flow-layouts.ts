@@ -10,7 +10,7 @@ export const FLOW_LAYOUTS_PATH = 'cli/inspector/flow-layouts.generated.json'
  * The room for a chart in a browser window on a small laptop. Styles are tried in a fixed order until one fits, so a
  * larger panel needs no other layouts than this one does.
  */
-const SMALL_PANEL = { width: 480, height: 360 }
+const SMALL_PANEL = { width: 480, height: 290 }
 
 /** Adds the layouts that `cache` lacks. */
 export async function addFlowLayouts(cache: LayoutCache): Promise<void> {

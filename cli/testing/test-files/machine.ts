@@ -5,7 +5,7 @@ import { getErrorMessage } from '#actor-model/base/error-message'
 import { tryCall } from '#actor-model/base/try-call'
 import type { ApiProfile } from '#api/schema/schema'
 import { isMachine } from '#runtime/actor-system/engines/xstate/actor-kind'
-import { findBuiltInMachine } from '#runtime/cluster/statecharts/machine-name'
+import { findBuiltInMachine, type MachinePreference } from '#runtime/cluster/statecharts/machine-name'
 import { getRole, isBuiltInComponent } from '#runtime/cluster-state/names/component-name'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { InvalidInputError } from '../../common/errors.ts'
@@ -18,8 +18,8 @@ import { isModel } from './model-scenarios.ts'
 import { loadTestFile } from './test-file.ts'
 
 interface LoadOptions {
-  /** Whether a kind means its lifecycle rather than its controller. */
-  readonly prefersLifecycle?: boolean
+  /** What a built-in name means if it fits several machines. Default `'worker'`. */
+  readonly preference?: MachinePreference
   /** The kinds that the name can refer to. Default: those of the default Kubernetes version. */
   readonly profile?: ApiProfile
   /** Whether the command needs nothing of a file but the machine, so that its other problems are only warnings. */
@@ -38,12 +38,12 @@ export function omitHost(argument: string): string {
 /** @param name A built-in machine as `findBuiltInMachine` takes it, `FILE[#NAME]`, or a JSON file with a configuration. */
 export async function loadMachine(
   name: string,
-  { prefersLifecycle = false, profile, isLenient = false }: LoadOptions = {},
+  { preference, profile, isLenient = false }: LoadOptions = {},
 ): Promise<AnyStateMachine> {
   const [file = '', choice] = name.split('#')
   if (isModulePath(file)) return importMachine(file, choice, isLenient)
   if (name.endsWith('.json')) return readMachineConfig(name)
-  const { machine, related } = findBuiltInMachine(omitHost(name), prefersLifecycle, profile ?? getConfiguredProfile())
+  const { machine, related } = findBuiltInMachine(omitHost(name), preference, profile ?? getConfiguredProfile())
   if (machine.id !== name)
     printErrorLine(`Using the machine ${machine.id}.${related.length === 0 ? '' : ` Related: ${related.join(', ')}.`}`)
   return machine

@@ -12,6 +12,7 @@ import {
   withConnectTimeout,
 } from '#actor-model/contract'
 import type { InformerCacheChanged } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 
 export interface BgpSessionInput {
   readonly node: string
@@ -53,6 +54,10 @@ export const bgpSessionMachine = setup({
 }).createMachine({
   id: 'bgp-session',
   description: 'Learns the IPAM blocks of one other node.',
+  meta: declareWaits({
+    'graceful restart time': "BGP's graceful restart time",
+    'connect retry time': "BGP's next attempt to connect",
+  }),
   context: initialContext((input: BgpSessionInput) => input),
   initial: 'down',
   on: { 'bgp.update': { target: '.established', actions: 'import routes' } },

@@ -30,6 +30,7 @@ import {
 } from '#client/requests'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type InformerCacheChanged, type InformerCaches, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import {
   type CalicoNodeInput,
   type CalicoNodeProtocol,
@@ -163,6 +164,10 @@ export const calicoNodeMachine = setup({
 }).createMachine({
   id: 'calico-node',
   description: 'Claims IPAM blocks for one node and publishes the addresses of its pods.',
+  meta: declareWaits({
+    'watch delay': "Calico's watch of the cluster",
+    'retry period': "Calico's retry of a request",
+  }),
   context: initialContext((input: CalicoNodeInput) => ({
     ...input,
     caches: {},

@@ -14,6 +14,7 @@ import { finishSync } from '#client/controller/sync'
 import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, RecordEventMessage, SyncRequested } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import {
   CLOUD_API_ADDRESS,
   CLOUD_DISKS_ADDRESS,
@@ -193,5 +194,8 @@ export const createSidecarMachine = <T extends ApiObject>(sidecar: Sidecar<T>) =
       reportingError: { entry: 'record error', always: 'deciding' },
       done: { type: 'final', entry: 'finish sync' },
     },
-    meta: { slide: { ...sidecar.flow, sidePaths: ['reportingError'] } },
+    meta: {
+      ...declareWaits({ 'driver timeout': 'a call of the CSI driver that timed out' }),
+      slide: { ...sidecar.flow, sidePaths: ['reportingError'] },
+    },
   })

@@ -15,6 +15,7 @@ import {
   setTimer,
   writeDiskDurably,
 } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import type {
   CloudErrorResponse,
   CloudInstanceChangedEvent,
@@ -170,6 +171,7 @@ export const storageSystemMachine = setup({
 }).createMachine({
   id: 'storage-system',
   description: 'Holds the disks and file shares of all CSI drivers and NFS servers.',
+  meta: declareWaits({ 'call.due': "the cloud's work on the disk" }),
   context: initialContext(
     (_: unknown, { disk }): Context => ({
       volumes: (disk?.get('volumes') ?? SortedMap.of()) as Context['volumes'],

@@ -17,6 +17,7 @@ import { CRD_RESOURCE } from '#api/crd/crd'
 import { buildPatchRequest } from '#client/requests'
 import type { ApiResponse, ApiServerAddress } from '#protocol/api'
 import { type InformerCacheChanged, type InformerCaches, reflectorActor } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import { GATEWAY_CLASSES, GATEWAYS, listEstablishedResources } from './gateway-api.ts'
 import { findIngressNamespace, KNOWN_GATEWAYS_ANNOTATION, listExistingIds, listRecordedIds } from './known-gateways.ts'
 import { INGRESS_NAMESPACE, INSTALLER_USER } from './manifests.ts'
@@ -88,6 +89,7 @@ export const gatewayRecorderMachine = setup({
 }).createMachine({
   id: 'gateway-recorder',
   description: 'Records which Gateways and GatewayClasses have existed, so that a deleted one serves no routes.',
+  meta: declareWaits({ 'retry period': "the retry of an update of a route's status" }),
   context: initialContext(
     (input: GatewayRecorderInput, { self }): Context => ({
       ...input,

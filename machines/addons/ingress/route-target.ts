@@ -6,6 +6,7 @@
  */
 import { setup } from 'xstate'
 import { contextFromInput, createActionHelpers, type ProtocolEvent, type Recipient, send } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import type { Endpoint } from '#protocol/network'
 import type { RouteFailure } from '#protocol/packet'
 import type { Backend } from './backends.ts'
@@ -80,6 +81,10 @@ export const routeTargetMachine = setup({
     removed: { type: 'final', entry: 'stop sending requests' },
   },
   meta: {
+    ...declareWaits({
+      'add delay': "the route's delay before it uses a new pod",
+      'remove delay': "the route's delay before it drops a pod",
+    }),
     slide: {
       title: "How a route's controller follows a pod",
       states: {

@@ -22,6 +22,7 @@ import {
 } from '#client/requests'
 import type { AddonInstallerInput } from '#protocol/addon-installer'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { ApiObject, Node } from '#protocol/objects'
 
 type Events = ApiResponse | CallLostEvent
@@ -116,6 +117,10 @@ export const addonInstallerMachine = setup({
 }).createMachine({
   id: 'addon-installer',
   description: 'Creates the objects of an add-on, or those that an image description lists under "creates".',
+  meta: declareWaits({
+    'node startup timeout': "kubeadm's time limit for the nodes to start",
+    'retry period': "kubeadm's retry of a request",
+  }),
   context: contextFromInput((input: AddonInstallerInput, { disk }) =>
     disk?.has('installed') ? { ...input, requests: [] } : input,
   ),

@@ -22,6 +22,7 @@ import {
 import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ReflectorProtocol } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import type {
   FakeNodeChanged,
@@ -101,7 +102,13 @@ export const kwokNodeMachine = setup({
   },
 }).createMachine({
   id: 'kwok-node',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    ...declareWaits({
+      'heartbeat delay': "kwok's next report of the node's status",
+      'retry backoff': "kwok's back-off after a failed request",
+    }),
+    slide: { sidePaths: ['call.lost', 'request timeout'] },
+  },
   description:
     'Marks a fake Node as Ready, then updates its status every ten minutes. The Lease provides the frequent heartbeat.',
   context: contextFromInput((input: KwokNodeInput) => ({ retries: 0, ...input })),

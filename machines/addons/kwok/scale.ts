@@ -17,6 +17,7 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { KwokClient } from '#protocol/kwok'
 import { createFakeNode, type FakeNodeCapacity, formatFakeNodeName, KWOKCTL_SCALE_LABEL } from './fake-node.ts'
 
@@ -75,6 +76,7 @@ export const kwokctlScaleMachine = setup({
 }).createMachine({
   id: 'kwokctl-scale',
   description: 'Runs kwokctl scale node once on the kwok host.',
+  meta: declareWaits({ 'retry period': "kwokctl's retry of a request" }),
   context: initialContext((input: KwokctlScaleInput) => ({ existingNodes: SortedMap.of(), next: 0, ...input })),
   initial: 'listingNodes',
   states: {

@@ -22,6 +22,7 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { ApiObject, StorageClass } from '#protocol/objects'
 import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
 
@@ -78,6 +79,7 @@ export const defaultStorageClassMachine = setup({
 }).createMachine({
   id: 'default-storage-class',
   description: 'Installs the default StorageClass. Runs once, on the first control plane node.',
+  meta: declareWaits({ 'retry period': 'the retry to create the default StorageClass' }),
   context: contextFromInput((input: DefaultStorageClassInput, { disk }) => ({
     ...input,
     objects: input.objects ?? [STANDARD_STORAGE_CLASS],

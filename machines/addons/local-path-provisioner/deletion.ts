@@ -6,6 +6,7 @@ import { finishSync } from '#client/controller/sync'
 import { buildDeleteRequest, isSuccessOrNotFound, keyToObjectRequestTarget, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import type { PersistentVolume } from '#protocol/objects'
 import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
 import { HELPER_POD_DURATION_MS } from './provisioning.ts'
@@ -71,6 +72,7 @@ export const localPathVolumeMachine = setup({
     done: { entry: 'finish sync', type: 'final' },
   },
   meta: {
+    ...declareWaits({ 'helper pod run time': "the removal of the volume's directory" }),
     slide: {
       title: 'How the local-path provisioner deletes a volume',
       states: {

@@ -15,6 +15,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import type { PersistentVolumeClaim, StorageClass } from '#protocol/objects'
 import {
   buildLocalPathVolume,
@@ -133,6 +134,7 @@ export const localPathClaimMachine = setup({
     done: { entry: 'finish sync', type: 'final' },
   },
   meta: {
+    ...declareWaits({ 'helper pod run time': "the creation of the volume's directory" }),
     slide: {
       title: 'How the local-path provisioner creates a volume',
       states: {

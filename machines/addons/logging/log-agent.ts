@@ -11,6 +11,7 @@ import {
   syncDisk,
   writeDisk,
 } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
 import { LOG_STORE_ADDRESS, type LogsStored } from '#protocol/logging'
 import type { LogAppended, LogResponse } from '#protocol/workload'
@@ -77,6 +78,12 @@ export const logAgentMachine = setup({
 }).createMachine({
   id: 'log-agent',
   description: "Tails the logs of a node's containers and ships them to the log store.",
+  meta: declareWaits({
+    'reconnect delay': "the log agent's next attempt to reach the container runtime",
+    'flush interval': "the log agent's next batch",
+    'push timeout': 'a push of logs that timed out',
+    'retry delay': "the log agent's back-off after a failed push",
+  }),
   context: initialContext((input: LogAgentInput, { disk }) => ({
     ...input,
     ...((disk?.get('tail') as TailState | undefined) ?? EMPTY_TAIL_STATE),

@@ -18,7 +18,7 @@ import {
   spawn,
 } from '#actor-model/contract'
 import { type InformerCaches, type ReflectorInput, reflectorActor } from '#protocol/cache'
-import { declareCauses } from '#protocol/causes'
+import { declareCauses, declareWaits } from '#protocol/causes'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
 import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
 import { isFakeNode } from '#protocol/kwok'
@@ -208,6 +208,10 @@ export const metricsServerMachine = setup({
     idle: { after: { 'time until next scrape': 'scraping' } },
   },
   meta: {
+    ...declareWaits({
+      'scrape timeout': 'a scrape of metrics that timed out',
+      'time until next scrape': 'the next scrape of metrics',
+    }),
     ...USAGE_CAUSES,
     slide: {
       title: 'How metrics-server measures usage',

@@ -7,7 +7,7 @@ import type { ContainerStatus } from '#protocol/cri'
 import { type Pod, toNamespacedKey } from '#protocol/objects'
 import type { ImageProfile } from '#protocol/workload'
 import { type Load, mapLoad } from './load.ts'
-import { addResourceUsage, applyPodCpuLimit, computeContainerUsage, type ResourceUsage, ZERO_USAGE } from './usage.ts'
+import { addResourceUsage, applyPodLimits, computeContainerUsage, type ResourceUsage, ZERO_USAGE } from './usage.ts'
 
 /** The scrape interval (`--metric-resolution`). */
 export const METRIC_RESOLUTION_MS = 15_000
@@ -69,7 +69,7 @@ export function recordNodeScrape(
   let { pods } = scrape
   let nodeTotal = ZERO_USAGE
   for (const [key, unlimited] of pointsByPod) {
-    const points = applyPodCpuLimit(sources.view.pods?.objects.get(key) as Pod, unlimited)
+    const points = applyPodLimits(sources.view.pods?.objects.get(key) as Pod, unlimited)
     nodeTotal = points.reduce(addResourceUsage, nodeTotal)
     pods = pods.update(key, (others = []) => [...others, ...points])
   }

@@ -22,7 +22,7 @@ export const addResourceUsage = (a: ResourceUsage, b: ResourceUsage): ResourceUs
 })
 
 /**
- * Returns a container's usage, with CPU capped at the container's limit.
+ * Returns a container's usage, capped at the container's limits.
  *
  * @param load Replaces the base usage of the resources that it names.
  * @param added The usage of requests and faults.
@@ -34,20 +34,33 @@ export function computeContainerUsage(
   load: Partial<ResourceUsage>,
   added: ResourceUsage,
 ): ResourceUsage {
-  const { cpuMillis, memoryBytes } = addResourceUsage({ ...getBaseUsage(images, pod, container), ...load }, added)
-  const limit = container.resources?.limits?.['cpu']
-  return { cpuMillis: limit === undefined ? cpuMillis : Math.min(cpuMillis, parseMilliValue(limit)), memoryBytes }
+  const usage = addResourceUsage({ ...getBaseUsage(images, pod, container), ...load }, added)
+  return limitUsage(usage, usage, container.resources?.limits)
 }
 
-/** Throttles all containers by the same factor if they use more CPU together than `spec.resources` allows the pod. */
-export function applyPodCpuLimit<T extends ResourceUsage>({ spec }: Pod, containers: readonly T[]): readonly T[] {
-  const limit = spec.resources?.limits?.['cpu']
-  if (limit === undefined) return containers
-  const limitMillis = parseMilliValue(limit)
-  const totalMillis = containers.reduce((sum, { cpuMillis }) => sum + cpuMillis, 0)
-  if (limitMillis === 0 || totalMillis <= limitMillis) return containers
-  return containers.map((usage) => ({ ...usage, cpuMillis: Math.floor((usage.cpuMillis * limitMillis) / totalMillis) }))
+/** Lowers the usage of all containers by the same factor if they use more together than `spec.resources` allows. */
+export function applyPodLimits<T extends ResourceUsage>({ spec }: Pod, containers: readonly T[]): readonly T[] {
+  const limits = spec.resources?.limits
+  if (limits === undefined) return containers
+  const total = containers.reduce(addResourceUsage, ZERO_USAGE)
+  return containers.map((usage) => ({ ...usage, ...limitUsage(usage, total, limits) }))
 }
+
+/** Returns what is left of `usage`, which is a part of `total`, if the total must stay within the limits. */
+function limitUsage(
+  usage: ResourceUsage,
+  total: ResourceUsage,
+  { cpu = '0', memory = '0' }: core.ResourceRequirements['limits'] = {},
+): ResourceUsage {
+  return {
+    cpuMillis: limitShare(usage.cpuMillis, total.cpuMillis, parseMilliValue(cpu)),
+    memoryBytes: limitShare(usage.memoryBytes, total.memoryBytes, parseQuantityValue(memory)),
+  }
+}
+
+/** A limit of 0 means no limit, as it does for the kubelet. */
+const limitShare = (share: number, total: number, limit: number): number =>
+  limit === 0 || total <= limit ? share : Math.floor((share * limit) / total)
 
 function getBaseUsage(images: readonly ImageProfile[], { metadata }: Pod, container: core.Container): ResourceUsage {
   const { name, command = [], args = [], image = '' } = container

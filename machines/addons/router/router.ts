@@ -23,6 +23,7 @@ import {
 import { isIpInCidr } from '#base/net/ranges'
 import { findNextHop, type RouteTable } from '#base/net/route-table'
 import type { ApiServerAddress } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import { nodeNetworkActor, POLICY_AGENT_ADDRESS } from '#protocol/cni'
 import { EXTERNAL_HOST_IP, respondAsExternalHost } from '#protocol/external-hosts'
 import {
@@ -132,6 +133,7 @@ export const routerMachine = setup({
 }).createMachine({
   id: 'router',
   description: 'Distributes routes between nodes, and carries traffic to and from the outside.',
+  meta: declareWaits({ 'route propagation time': 'the spread of a route' }),
   context: contextFromInput(
     ({ internalCIDRs, externalHosts, staticRoutes, loadBalancer }: RouterInput): RouterContext => ({
       internalCIDRs,

@@ -6,7 +6,9 @@
 import { setup } from 'xstate'
 import { contextFromInput, createActionHelpers } from '#actor-model/contract'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
+import { declareWaits } from '#protocol/causes'
 import { autoscalerActions } from './actions.ts'
+import { REMOVAL_CAUSES } from './causes.ts'
 import { type AutoscalerContext, type AutoscalerEvent, createAutoscalerContext } from './context.ts'
 import { affectsScan, haveCachesSynced } from './informers.ts'
 import type { ClusterAutoscalerInput } from './settings.ts'
@@ -191,6 +193,11 @@ export const clusterAutoscalerMachine = setup({
     },
   },
   meta: {
+    ...REMOVAL_CAUSES,
+    ...declareWaits({
+      'scan.due': "the autoscaler's periodic scan",
+      'reminder.due': "the autoscaler's next reminder",
+    }),
     slide: {
       title: 'One scan of the cluster autoscaler',
       states: {

@@ -23,6 +23,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import { STATUS_CONFIG_MAP } from '#protocol/cluster-autoscaler'
 import type { DeleteNodesArgs, NodePoolStatus } from '#protocol/node-pool'
 import { type ApiObject, type Node, objectKey, type Pod } from '#protocol/objects'
@@ -387,6 +388,12 @@ export const nodeRemovalMachine = setup({
     ended: { entry: 'report result', type: 'final' },
   },
   meta: {
+    ...declareWaits({
+      'conflict retry': "the autoscaler's retry of an update of the Node",
+      'node deletion delay': "the autoscaler's delay after it taints a node",
+      'eviction retry': "the autoscaler's retry of an eviction",
+      'pod poll': "the autoscaler's next check that the pods are gone",
+    }),
     slide: {
       title: 'The cluster autoscaler removes one node',
       states: {

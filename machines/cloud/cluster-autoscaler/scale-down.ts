@@ -208,7 +208,7 @@ function getNextRecheckTime({ sinceMs }: UnremovableNode, settings: ResolvedSett
   return roundUpToGrid(nowMs, sinceMs, periodMs)
 }
 
-const getEndOfWait = ({ node, sinceMs }: UnneededNode, settings: ResolvedSettings): number =>
+export const getEndOfWait = ({ node, sinceMs }: UnneededNode, settings: ResolvedSettings): number =>
   sinceMs + (isNodeReady(node) ? settings.unneededTimeMs : settings.unreadyTimeMs)
 
 /** Chooses the nodes whose wait is over: empty ones first, and one drain at a time (`NodesToDelete` and `CropNodes`). */

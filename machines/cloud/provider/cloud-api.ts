@@ -21,6 +21,7 @@ import {
   writeDiskDurably,
 } from '#actor-model/contract'
 import { createTokenBucket, type RateLimit, type TokenBucket, tryTakeToken } from '#client/util/token-bucket'
+import { declareWaits } from '#protocol/causes'
 import {
   CLOUD_DISK_CALLS,
   CLOUD_DISKS_ADDRESS,
@@ -321,6 +322,8 @@ export const cloudApiMachine = setup({
     },
   },
   meta: {
+    // Of the calls that the API executes itself, only the creation of a load balancer takes time.
+    ...declareWaits({ 'call.finished': "the cloud's provisioning of the load balancer" }),
     slide: {
       title: 'How the cloud API serves calls',
       states: {

@@ -13,6 +13,7 @@ import {
   toMilliseconds,
 } from '#actor-model/contract'
 import { toControllerUser } from '#client/controller/service-account'
+import { declareWaits } from '#protocol/causes'
 import { CLOUD_API_ADDRESS, type CloudInstance } from '#protocol/cloud'
 import { type KubectlInput, type KubectlProtocol, toForcedDrain } from '#protocol/kubectl'
 import { kubeletActor } from '#protocol/kubelet'
@@ -76,6 +77,10 @@ export const cloudInstanceMachine = setup({
 }).createMachine({
   id: 'cloud-instance',
   description: 'A virtual machine of the simulated cloud.',
+  meta: declareWaits({
+    'launch time': 'the launch of the instance',
+    'notice period': 'the notice period of the spot instance',
+  }),
   context: contextFromInput((input: CloudInstanceInput) => input),
   initial: 'loading',
   on: { 'instance.delete': '.deleted', 'zone.changed': { actions: 'store zone status' } },

@@ -1,6 +1,7 @@
 /** A cloud load balancer. It knows nothing about pods or Node conditions: only its own health checks count. */
 import { setup } from 'xstate'
 import { contextFromInput, createActionHelpers, type ProtocolEvent, periodic, send } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import { nodeNetworkActor } from '#protocol/cni'
 import { createPacket, type PacketPayload } from '#protocol/packet'
 import type { CloudLoadBalancerProtocol } from './messages.ts'
@@ -91,6 +92,10 @@ export const cloudLoadBalancerMachine = setup({
 }).createMachine({
   id: 'cloud-load-balancer',
   description: 'Forwards the external traffic of one Service to the nodes that pass its health check.',
+  meta: declareWaits({
+    'health check timeout': "the load balancer's health checks",
+    'rest of the interval': "the load balancer's health checks",
+  }),
   context: contextFromInput((spec: LoadBalancerSpec) => ({ spec, targets: registerTargets(spec, []), probeCount: 0 })),
   initial: 'checkingHealth',
   on: { packet: { actions: 'forward to a node' }, 'loadBalancer.configured': { actions: 'apply configuration' } },

@@ -19,6 +19,7 @@ import {
   send,
 } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { declareWaits } from '#protocol/causes'
 import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
 import { containerActor } from '#protocol/workload'
 import { detectOverload, detectSlowdown } from './overload.ts'
@@ -187,6 +188,7 @@ export const cpuSchedulerMachine = setup({
   id: 'cpu-scheduler',
   description:
     "Divides a node's cores among the requests and the steady usage of its containers, by their CPU requests and limits.",
+  meta: declareWaits({ 'time until next change': "work that needs the node's CPU" }),
   context: contextFromInput(
     ({ cores }: CpuSchedulerProtocol['input'], clock): Context => ({
       cores,

@@ -16,7 +16,7 @@ import {
   send,
 } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import { declareCauses } from '#protocol/causes'
+import { declareCauses, declareWaits } from '#protocol/causes'
 import { hostActor } from '#protocol/host'
 import { evictionManagerActor } from '#protocol/kubelet'
 import type { MemoryPeaked, OomKillerProtocol } from '#protocol/node-pressure'
@@ -118,7 +118,10 @@ export const oomKillerMachine = setup({
   },
 }).createMachine({
   id: 'oom-killer',
-  meta: KILL_CAUSES,
+  meta: {
+    ...KILL_CAUSES,
+    ...declareWaits({ 'memory allocation time': "the growth of the containers' memory" }),
+  },
   description: "Kills containers by their OOM score when declared memory usage exceeds the node's capacity.",
   context: contextFromInput(
     ({ capacityBytes }: OomKillerProtocol['input']): Context => ({ capacityBytes, consumers: [], killCount: 0 }),

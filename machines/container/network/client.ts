@@ -17,6 +17,7 @@ import {
 } from '#actor-model/contract'
 import type { ApiResponse } from '#protocol/api'
 import { findApiServerByIp } from '#protocol/api-endpoints'
+import { declareWaits } from '#protocol/causes'
 import { getChildCommandAddress } from '#protocol/kubectl'
 import type { PacketOutcome } from '#protocol/packet'
 import {
@@ -163,6 +164,13 @@ export const networkClientMachine = setup({
 }).createMachine({
   id: 'network-client',
   description: 'Resolves a host name and sends one request at a time.',
+  meta: declareWaits({
+    'start delay': "the delay before a client's request",
+    'DNS timeout': 'a DNS lookup that timed out',
+    'connect timeout': 'a connection that timed out',
+    'retransmission timeout': 'the retransmission of a lost packet',
+    'stall.due': 'a call that gets no answer',
+  }),
   context: contextFromInput((input: RequestStarted, delivery) =>
     startRequest({ ip: '', records: [], resolvedAt: 0, connection: 0, peer: '' }, input, delivery),
   ),

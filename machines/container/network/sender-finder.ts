@@ -14,6 +14,7 @@ import { findWorkloadOwner } from '#api/assumptions/origin'
 import { isPodReady } from '#client/controller/pod-utils'
 import { buildListRequest } from '#client/requests'
 import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import { nodeNetworkActor } from '#protocol/cni'
 import type { ResolverConfig } from '#protocol/network'
 import { objectKey, type Pod } from '#protocol/objects'
@@ -122,6 +123,10 @@ export const senderFinderMachine = setup({
 }).createMachine({
   id: 'sender-finder',
   description: 'Finds a running pod of the workload that traffic comes from, after the traffic has lost its pod.',
+  meta: declareWaits({
+    'response timeout': "a search for the client's pod that timed out",
+    'poll interval': 'a pod that can send the requests',
+  }),
   context: contextFromInput(
     (input: SenderFinderInput, { from }): SenderFinderContext => ({
       ...input,

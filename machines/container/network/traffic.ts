@@ -23,6 +23,7 @@ import {
   stop,
 } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { declareWaits } from '#protocol/causes'
 import { APPLICATION_LOAD_BALANCER_IP, ROUTER_ADDRESS } from '#protocol/router'
 import {
   completeEntry,
@@ -491,6 +492,7 @@ export const trafficMachine = setup({
 }).createMachine({
   id: 'traffic',
   description: 'Sends requests at a constant rate and records failures and outages.',
+  meta: declareWaits({ 'request interval': "the client's next requests" }),
   context: contextFromInput((input: TrafficInput, clock) => createTrafficContext(input, getMonotonicTime(clock))),
   initial: 'sending',
   entry: 'monitor source pod',
@@ -541,6 +543,7 @@ export const trafficMachine = setup({
       entry: 'record loss of sender',
       on: {
         'traffic.stop': 'draining',
+        'peer.lost': { guard: 'name server was lost', actions: 'record loss of name server' },
         'sender.found': { target: 'sending', actions: ['move to sender', 'count unsent requests'] },
       },
     },

@@ -17,6 +17,7 @@ import {
   send,
   setTimer,
 } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import { readResolverConfig } from '../network/resolver.ts'
 import { applyCallFault } from './call-faults.ts'
 import { handlePeerLoss, handleRefusedSegment, handleRetransmissionTimeout } from './dead-peers.ts'
@@ -124,6 +125,15 @@ export const nodeProcessMachine = setup({
 }).createMachine({
   id: 'node-process',
   description: "Runs one process of the user's Node.js program in simulated time, and connects it to the network.",
+  meta: declareWaits({
+    'orphan timeout': 'the cleanup of an ended program',
+    'send.due': 'a delayed packet',
+    'keepAlive.due': 'a keep-alive probe of a connection',
+    'timer.due': 'a timer of the program',
+    'program.mayDiffer': "a change in the program's health",
+    'retransmission.due': 'the retransmission of a lost packet',
+    'call.fault': 'a call of the program that timed out',
+  }),
   context: contextFromInput(createContext),
   initial: 'alive',
   on: {

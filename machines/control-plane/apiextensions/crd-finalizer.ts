@@ -23,6 +23,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 
 interface Context extends ObjectReconcilerInput {
   /** The latest known version of the CRD; undefined if it needs no cleanup. */
@@ -224,6 +225,7 @@ export const definitionDeletionMachine = setup({
     notFound: { entry: 'report object deleted', type: 'final' },
   },
   meta: {
+    ...declareWaits({ 'deletion poll interval': 'the next check that the custom resources are gone' }),
     slide: {
       title: 'One sync of the CRD finalizer',
       states: {

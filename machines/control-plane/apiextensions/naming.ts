@@ -8,6 +8,7 @@ import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { buildUpdateRequest, getErrorReason, isSuccessResponse, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { CacheDelta, ControllerInput, InformerCache, InformerCacheChanged } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import { calculateCrdNamesAndConditions } from './names.ts'
 
 interface Context extends ControllerInput {
@@ -111,6 +112,7 @@ export const definitionNamingControllerMachine = setup({
     waitingToRetry: { after: { 'retry delay': 'idle' } },
   },
   meta: {
+    ...declareWaits({ 'retry delay': 'the retry of an update of a CustomResourceDefinition' }),
     slide: {
       title: 'One sync of the CRD naming controller',
       states: {

@@ -5,7 +5,7 @@
  */
 
 import { contextFromInput } from '#actor-model/contract'
-import { declareCauses } from '#protocol/causes'
+import { declareCauses, declareWaits } from '#protocol/causes'
 import { createEtcdMemberContext, type EtcdMemberContext } from './context.ts'
 import { checkingBootstrapState, memberJoiningState, memberStartingState } from './states/bootstrap.ts'
 import { leaderTransferState } from './states/leader-transfer.ts'
@@ -56,6 +56,21 @@ export const etcdMachine = etcdSetup.createMachine({
     },
   },
   meta: {
+    ...declareWaits({
+      'bootstrap timeout': 'a request of a new etcd member that timed out',
+      'election timeout': "a handover of etcd's leadership that timed out",
+      'ReadIndex retry interval': "etcd's retry of a read",
+      'watch sync interval': 'a watch of etcd that catches up',
+      'removal shutdown delay': 'the shutdown of a removed etcd member',
+      'probe timeout': 'a probe of an etcd member that timed out',
+      'leader poll interval': 'a new leader of etcd',
+      'connection poll interval': "etcd's connections to its peers",
+      'heartbeat.due': "the heartbeats of etcd's leader",
+      'request.overdue': 'a request to etcd that timed out',
+      'lease.due': 'the expiry of a lease in etcd',
+      'election.due': "etcd's election timeout",
+      'progress.due': "etcd's next progress report",
+    }),
     ...declareCauses<EtcdMemberContext>({ batchesRequests: true, isStalled: ({ lead }) => lead === '' }),
     slide: {
       title: 'The Raft roles of an etcd member',

@@ -7,6 +7,7 @@
 import { SortedMap } from '#actor-model/base/sorted-map'
 import { contextFromInput } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
+import { declareWaits } from '#protocol/causes'
 import { DEFAULT_APISERVER_FLAGS } from './flags.ts'
 import { toServedApi } from './served-resources.ts'
 import { type ApiserverContext, type ApiserverInput, kubeApiserverSetup } from './setup.ts'
@@ -16,6 +17,14 @@ import { NO_WATCHERS } from './watch-cache/watchers.ts'
 export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
   id: 'kube-apiserver',
   description: 'Fills the watch cache from etcd, serves watches, and starts an actor for each other request.',
+  meta: declareWaits({
+    'dial timeout': 'a connection to etcd that timed out',
+    'reconnect delay': "the API server's next attempt to reach etcd",
+    'list timeout': 'a read from etcd that timed out',
+    'gRPC backoff': "the API server's back-off before it reconnects to etcd",
+    'watch.expired': 'the time limit of a watch',
+    'bookmarks.due': 'the next bookmark of a watch',
+  }),
   context: contextFromInput(
     ({ customResources, ...input }: ApiserverInput, delivery): ApiserverContext => ({
       flags: DEFAULT_APISERVER_FLAGS,

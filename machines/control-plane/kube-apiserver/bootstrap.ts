@@ -16,6 +16,7 @@ import {
 } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
+import { declareWaits } from '#protocol/causes'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, TxnRequest } from '#protocol/etcd'
 import { computeBootstrapWrites } from './bootstrap/writes.ts'
 import type { CacheRevisionReached, LocalApiServerAddress } from './messages.ts'
@@ -93,6 +94,10 @@ export const apiserverBootstrapMachine = setup({
   },
 }).createMachine({
   id: 'apiserver-bootstrap',
+  meta: declareWaits({
+    'response timeout': 'a request of a starting API server that timed out',
+    'retry delay': 'the retry of a starting API server',
+  }),
   context: initialContext(
     (input: ApiserverBootstrapInput): Context => ({ ...input, member: 0, revision: 0, writes: [], completedWrites: 0 }),
   ),

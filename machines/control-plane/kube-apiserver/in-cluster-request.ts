@@ -18,6 +18,7 @@ import {
 } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiResponse, Status, WatchEvents, WatchFailed } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import {
   type InClusterRequestInput,
   type InClusterRequestProtocol,
@@ -176,6 +177,10 @@ export const inClusterRequestMachine = setup({
 }).createMachine({
   id: 'in-cluster-request',
   description: "Carries one HTTP request of a pod's program to the API server, and its response or watch events back.",
+  meta: declareWaits({
+    'accept delay': "the API server's acceptance of a watch",
+    'retransmission timeout': 'the retransmission of a lost packet',
+  }),
   context: contextFromInput(
     (input: InClusterRequestInput, { from }) =>
       ({

@@ -5,6 +5,7 @@
 
 import { setup } from 'xstate'
 import { contextFromInput } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import { writeRequestActions } from './request/actions.ts'
 import {
   CRD_PROPAGATION_DELAY_MS,
@@ -398,6 +399,11 @@ export const apiRequestMachine = setup({
     done: { type: 'final' },
   },
   meta: {
+    ...declareWaits({
+      'CRD propagation delay': "the API server's delay for a new CustomResourceDefinition",
+      'lookup retry interval': "the API server's retry of a lookup",
+      'quota timeout': 'a quota check that timed out',
+    }),
     slide: {
       title: 'A write request in kube-apiserver',
       states: {

@@ -8,7 +8,7 @@
 
 import { contextFromInput, getMonotonicTime } from '#actor-model/contract'
 import { getFeatures } from '#api/versions/features'
-import { declareCauses, type QueuedWork } from '#protocol/causes'
+import { declareCauses, declareWaits, type QueuedWork } from '#protocol/causes'
 import { createSchedulerContext, type SchedulerContext, type SchedulerInput } from './scheduling-cycle.ts'
 import { schedulerPreemptingState } from './states/preempting.ts'
 import { schedulerSetup } from './states/setup.ts'
@@ -221,6 +221,12 @@ export const schedulerMachine = schedulerSetup.createMachine({
     },
   },
   meta: {
+    ...declareWaits({
+      'scheduling algorithm duration': "the scheduler's search for a node",
+      'client rate limit': "the scheduler's rate limit",
+      'backoff queue flush interval': "the scheduler's back-off",
+      'flush of unschedulable pods': "the scheduler's periodic retry of unschedulable pods",
+    }),
     ...SCHEDULING_QUEUE_CAUSES,
     slide: {
       title: 'The scheduling cycle of kube-scheduler',

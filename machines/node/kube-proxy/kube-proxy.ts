@@ -21,7 +21,7 @@ import {
 import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import type { ApiServerAddress } from '#protocol/api'
 import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
-import { declareCauses } from '#protocol/causes'
+import { declareCauses, declareWaits } from '#protocol/causes'
 import type { EndpointSlice, Node } from '#protocol/objects'
 import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound } from '#protocol/packet'
 import type { ProxyNodeTopology } from '#protocol/proxy-endpoints'
@@ -252,6 +252,10 @@ export const kubeProxyMachine = setup({
     },
   },
   meta: {
+    ...declareWaits({
+      'rule write time': "kube-proxy's writing of its rules",
+      'remaining minSyncPeriod': "kube-proxy's minSyncPeriod",
+    }),
     ...SYNC_CAUSES,
     slide: {
       title: 'How kube-proxy keeps the rules of a node current',

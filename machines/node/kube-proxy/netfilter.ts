@@ -80,7 +80,8 @@ export const netfilterMachine = setup({
   },
 }).createMachine({
   id: 'netfilter',
-  description: 'Routes connections by the rules that kube-proxy last wrote.',
+  description:
+    "Routes connections in a node's kernel by the rules that kube-proxy last wrote. Before the first rules, pod IPs are reachable, but Service IPs are not.",
   context: initialContext(
     (input: NetfilterConfig): NodeNetwork => ({
       ...input,

@@ -8,6 +8,7 @@ import {
   initialContext,
   type ProtocolEvent,
 } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import type { CriErrorResponse, CriRequest, CriResponse } from '#protocol/cri'
 import {
   type ContainerCleanupRequest,
@@ -40,6 +41,7 @@ export const containerDeletorMachine = setup({
 }).createMachine({
   id: 'container-deletor',
   description: 'Removes queued containers, sandboxes and images, one at a time.',
+  meta: declareWaits({ 'runtime request timeout': 'a call of the container runtime that timed out' }),
   context: initialContext((input) => ({ ...input, queue: [] })),
   initial: 'idle',
   on: { 'cleanup.request': { actions: 'enqueue removals' } },

@@ -13,7 +13,7 @@ import {
   type ProtocolEvent,
   send,
 } from '#actor-model/contract'
-import { declareWait } from '#protocol/causes'
+import { declareExpiry, declareWaits } from '#protocol/causes'
 import type { CriErrorResponse, CriResponse, ExecResult, ProbeResponse } from '#protocol/cri'
 import type { ContainerKillerInput, ContainerKillerProtocol } from '#protocol/kubelet'
 import { toObjectReference } from '#protocol/objects'
@@ -26,7 +26,7 @@ interface ContainerKillerContext extends ContainerKillerInput {
 type Events = ProtocolEvent<ContainerKillerProtocol> | CriResponse | CriErrorResponse | ProbeResponse | CallLostEvent
 
 const MIN_GRACE_PERIOD_SECONDS = 2
-const GRACE_PERIOD_EXPIRED = declareWait((seconds) => `the grace period of ${seconds}s expired`)
+const GRACE_PERIOD_EXPIRED = declareExpiry((seconds) => `the grace period of ${seconds}s expired`)
 const { update, effect, when, delay } = createActionHelpers<ContainerKillerContext, Events, ContainerKillerProtocol>()
 
 const getPreStopHook = ({ pod, name }: ContainerKillerContext) => getContainerByName(pod, name)?.lifecycle?.preStop
@@ -98,6 +98,11 @@ export const containerKillerMachine = setup({
   },
 }).createMachine({
   id: 'container-killer',
+  meta: declareWaits({
+    'grace period': "the pod's termination grace period",
+    'hook sleep': 'the preStop hook',
+    'retry interval': "the kubelet's retry to stop the container",
+  }),
   context: contextFromInput((input, clock) => ({ ...input, startedAt: getMonotonicTime(clock) })),
   initial: 'starting',
   on: { 'container.killed': { actions: 'record stopped container' } },

@@ -19,7 +19,7 @@ import {
   send,
 } from '#actor-model/contract'
 import { type Features, getFeatures } from '#api/versions/features'
-import { type Cause, declareCauses } from '#protocol/causes'
+import { type Cause, declareCauses, declareWaits } from '#protocol/causes'
 import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
 import { hostActor } from '#protocol/host'
 import { type EvictionManagerInput, type EvictionManagerProtocol, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
@@ -194,7 +194,10 @@ const USAGE_CAUSES = declareCauses<EvictionManagerContext>({
   effect(effect, { before, after }) {
     if (effect.do !== 'send') return undefined
     const added = after.thresholds.find(({ condition }) => !before.pressure.includes(condition))
-    if (effect.event.type === 'node.pressureChanged') return added && blameConsumer(after, added)
+    if (effect.event.type === 'node.pressureChanged')
+      return added
+        ? blameConsumer(after, added)
+        : { polledFor: 'the five minutes for which pressure outlasts its cause', polledMs: PRESSURE_TRANSITION_MS }
     const kill = effect.event as KillPodRequest
     return kill.type === 'pod.kill' && !kill.isDisruption ? { queued: kill.uid } : undefined
   },
@@ -277,7 +280,15 @@ export const evictionManagerMachine = setup({
   },
 }).createMachine({
   id: 'eviction-manager',
-  meta: USAGE_CAUSES,
+  meta: {
+    ...USAGE_CAUSES,
+    ...declareWaits({
+      'monitoring interval': "the kubelet's checks of memory and disk every 10s",
+      'runtime request timeout': 'a call of the container runtime that timed out',
+      'cleanup timeout': 'the cleanup of an evicted pod that timed out',
+      'cleanup poll interval': 'the cleanup of an evicted pod',
+    }),
+  },
   description: 'Evicts pods when they, or the node, run short of memory or disk.',
   context: contextFromInput(({ parts }) => ({
     parts,

@@ -24,7 +24,7 @@ import { deepEqual } from '#base/collections/equality'
 import { buildPatchRequest, isSuccessResponse, type ObjectRequestTarget } from '#client/requests'
 import type { ApiResponse, UserInfo } from '#protocol/api'
 import type { EventRecorderAddress } from '#protocol/cache'
-import { declareCauses } from '#protocol/causes'
+import { declareCauses, declareWaits } from '#protocol/causes'
 import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import {
@@ -263,7 +263,17 @@ export const nodeStatusMachine = setup({
   },
 }).createMachine({
   id: 'node-status',
-  meta: REPORT_CAUSES,
+  meta: {
+    ...REPORT_CAUSES,
+    ...declareWaits({
+      'next status sync': "the kubelet's next update of the node's status",
+      'next periodic report': "the kubelet's periodic report of the node's status",
+      'next sync of the images': "the kubelet's next report of its images",
+      'runtime request timeout': 'a call of the container runtime that timed out',
+      'volumes.reconstructed': "the restarted kubelet's search for its volumes",
+      'images.outdated': "the kubelet's next list of its images",
+    }),
+  },
   description: "Reports the node's conditions and capacity.",
   context: contextFromInput((input, clock) => {
     const at = getMonotonicTime(clock)

@@ -24,7 +24,7 @@ import {
   setTimer,
 } from '#actor-model/contract'
 import { computeGrpcBackoffMs } from '#base/net/grpc-backoff'
-import { declareCauses } from '#protocol/causes'
+import { declareCauses, declareWaits } from '#protocol/causes'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriResponse, RuntimeCondition } from '#protocol/cri'
 import { type KubeletProtocol, RUNTIME_CONNECT_TIMEOUT_MS, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
@@ -162,12 +162,26 @@ export const runtimeHealthMachine = setup({
   },
 }).createMachine({
   id: 'runtime-health',
-  meta: declareCauses<RuntimeHealthContext>({
-    effect(effect, { before, after: { problems, runtime } }) {
-      const isAboutOutage = [...before.problems, ...problems].includes(RUNTIME_DOWN_MESSAGE)
-      return effect.do === 'send' && isAboutOutage ? { polled: runtime } : undefined
-    },
-  }),
+  meta: {
+    ...declareCauses<RuntimeHealthContext>({
+      effect(effect, { before, after: { problems, runtime } }) {
+        const isAboutOutage = [...before.problems, ...problems].includes(RUNTIME_DOWN_MESSAGE)
+        return effect.do === 'send' && isAboutOutage ? { polled: runtime } : undefined
+      },
+    }),
+    ...declareWaits({
+      'stall time': 'a slow answer of the container runtime',
+      'runtime request timeout': 'a call of the container runtime that timed out',
+      'reconnect backoff': "the kubelet's back-off before it reconnects to the container runtime",
+      'connect timeout': 'a connection to the container runtime that timed out',
+      'next poll': "the kubelet's next check of the runtime and its network",
+      'poll interval': "the kubelet's next check of the runtime and its network",
+      'sync backoff': "the kubelet's back-off while the container runtime is down",
+      'runtime.overdue': "the kubelet's time limit for a silent container runtime",
+      'relist.overdue': "the kubelet's time limit for listing its containers",
+      'poll.due': "the kubelet's next check of the runtime and its network",
+    }),
+  },
   context: initialContext((input, clock) => ({
     ...input,
     startedAt: getMonotonicTime(clock),

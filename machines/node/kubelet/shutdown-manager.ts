@@ -1,6 +1,7 @@
 /** Delays a host's shutdown while its pods terminate, critical pods last (pkg/kubelet/nodeshutdown). */
 import { setup } from 'xstate'
 import { contextFromInput, createActionHelpers, defineActor, type Effect, send } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import { hostActor } from '#protocol/host'
 import type { PodStopped } from '#protocol/kubelet'
 import type { ShutdownGracePeriods } from '#protocol/node-pressure'
@@ -61,6 +62,10 @@ export const shutdownManagerMachine = setup({
 }).createMachine({
   id: 'shutdown-manager',
   description: 'Terminates the pods of a node that is shutting down.',
+  meta: declareWaits({
+    'regular pod grace period': "the grace period of the node's shutdown",
+    'critical pod grace period': "the grace period of the node's shutdown for critical pods",
+  }),
   context: contextFromInput((input: ShutdownManagerInput) => input),
   initial: 'stoppingRegularPods',
   on: { 'pod.stopped': { actions: 'remove stopped pod' } },

@@ -65,6 +65,13 @@ export interface Cause {
   readonly polled?: Address
   /** Why it happened at this time, such as `no heartbeat for 50s`. A timer's reason also applies to what follows. */
   readonly reason?: string
+  /**
+   * What a loop has polled for, such as `the node's grace period of 50s`, in the form of {@link declareWaits}. A sequence
+   * diagram names this in place of the loop's ticks.
+   */
+  readonly polledFor?: string | undefined
+  /** For how long the loop has polled, in milliseconds. An earlier time keeps its own reasons. Default: since the cause. */
+  readonly polledMs?: number | undefined
 }
 
 export interface Heartbeat extends LeaseTerm {
@@ -101,8 +108,21 @@ export interface CauseDeclaration<Context> {
  */
 export const declareCauses = <Context>(causes: CauseDeclaration<Context>) => ({ causes })
 
-/** Returns the `meta` of a delayed transition whose wait, in whole seconds, is worth a mention. */
-export const declareWait = (describe: (seconds: number) => string) =>
+/** By the name of a delay or, for `setTimer`, by the type of the event. A function gets the step in which the timer fires. */
+export type WaitDeclarations<Context> = Readonly<Record<string, string | ((step: DeclaredStep<Context>) => string)>>
+
+/**
+ * Returns the part of a machine's `meta` that says what each of its timers waits for. A sequence diagram prints that as
+ * in "32s later: the launch of the instance", so write a noun phrase without a comma, for a reader who does not know
+ * the machine. A built-in machine declares every timer except `request timeout`.
+ *
+ * @example
+ * meta: declareWaits({ 'launch time': 'the launch of the instance', 'scan.due': "the autoscaler's periodic scan" })
+ */
+export const declareWaits = <Context>(waits: WaitDeclarations<Context>) => ({ waits })
+
+/** Returns the `meta` of a delayed transition whose expiry explains the change that follows. It gets whole seconds. */
+export const declareExpiry = (describe: (seconds: number) => string) =>
   declareCauses({
     step: ({ timerMs = 0 }) => (timerMs < 1_000 ? undefined : { reason: describe(Math.round(timerMs / 1_000)) }),
   })

@@ -37,7 +37,7 @@ import { listSupervisors } from '../processes/supervision.ts'
 import type { EventQueueItem } from '../queue/queue-item.ts'
 import type { OpenChannel } from '../state/channel-table.ts'
 import { applyPowerLoss, EMPTY_DISK } from '../state/disk.ts'
-import { reverseLinkKey } from '../state/network.ts'
+import { reverseLinkKey, toHostPairKey } from '../state/network.ts'
 import {
   createLocalQueueItem,
   enqueueDisconnectNotice,
@@ -345,6 +345,27 @@ function timeOutPausedProcess(state: ActorSystemState, process: Address, since: 
   for (const notice of breakChannels(state, isInbound)) enqueueDisconnectNotice(state, markUnresponsive(notice))
 }
 
+/** Returns a test of whether one of two actors is on the host `a`, and the other on `b`. */
+const createHostPairTest =
+  (state: ActorSystemState, a: string, b: string) =>
+  (x: Address, y: Address): boolean => {
+    const [hostX, hostY] = [getAddressHost(getEndpoint(state, x)), getAddressHost(getEndpoint(state, y))]
+    return (hostX === a && hostY === b) || (hostX === b && hostY === a)
+  }
+
+/** Whether two hosts have a call, a stream, a monitor or an undelivered message between them, which a reset would end. */
+export function areHostsConnected(state: ActorSystemState, a: string, b: string): boolean {
+  const spansHosts = createHostPairTest(state, a, b)
+  for (const [client, { channels }] of state.actors)
+    for (const { to } of channels.all) if (spansHosts(client, to)) return true
+  for (const { from, to } of state.externalChannels.values()) if (spansHosts(from, to)) return true
+  for (const address of state.monitors.keys())
+    if (listLiveMonitors(state, address).some((watcher) => spansHosts(watcher.address, address))) return true
+  const pairs = [`${a}>${b}`, `${b}>${a}`]
+  if (pairs.some((pair) => state.network.held.get(pair)?.length)) return true
+  return state.eventQueue.items.some(({ link }) => link !== '' && pairs.includes(toHostPairKey(link)))
+}
+
 /** Breaks all calls, streams and monitors between two hosts and returns the notices for both sides. */
 function disconnectHosts(
   state: ActorSystemState,
@@ -352,10 +373,7 @@ function disconnectHosts(
   b: string,
   cause: PeerLostEvent['cause'],
 ): DisconnectNotice[] {
-  const spansHosts = (x: Address, y: Address): boolean => {
-    const [hostX, hostY] = [getAddressHost(getEndpoint(state, x)), getAddressHost(getEndpoint(state, y))]
-    return (hostX === a && hostY === b) || (hostX === b && hostY === a)
-  }
+  const spansHosts = createHostPairTest(state, a, b)
   const notices = breakChannels(state, (client, channel) => spansHosts(client, channel.to))
   for (const address of state.monitors.keys()) {
     const watchers = listLiveMonitors(state, address)

@@ -33,6 +33,13 @@ export function findImpossibleField(resource: string, fieldSelector: string): st
   return undefined
 }
 
+/** Returns the node that a selector requires with `spec.nodeName=…`, if any. */
+export function findSelectedNode(fieldSelector: string | undefined): string | undefined {
+  if (!fieldSelector) return undefined
+  const terms = parseFieldSelector(fieldSelector).value?.terms ?? []
+  return terms.find(({ field, equal }) => equal && field === 'spec.nodeName')?.value || undefined
+}
+
 function findImpossibleValue(resource: string, { field, value }: FieldSelectorTerm): string | undefined {
   if (resource === 'events' && field === 'involvedObject.kind' && /^[a-z]/.test(value))
     return `${field} is never "${value}". Write the kind as in a manifest, such as Pod`

@@ -1,6 +1,7 @@
 /** The one parser for the names of objects. Every query, fault, command and diagram that takes a name calls it. */
 
 import { findSimilarName } from '#actor-model/base/nearest'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { UsageError } from '#actor-model/options/usage-error'
 import {
   type ApiProfile,
@@ -118,7 +119,7 @@ export function splitObjectName(reference: unknown, context: SplitContext): Name
   const parts = text.split('/')
   if (parts.length > 3 || parts.includes(''))
     throw new UsageError(
-      `${context.call}: "${text}" is not the name of an object. Write KIND/NAME or NAMESPACE/KIND/NAME, such as 'deployment/web'.`,
+      `${context.call}: "${abbreviateInput(text)}" is not the name of an object. Write KIND/NAME or NAMESPACE/KIND/NAME, such as 'deployment/web'.`,
     )
   const namespace = parts.at(-3) ?? context.namespace
   if (context.namespace !== undefined && namespace !== context.namespace)
@@ -180,7 +181,7 @@ function describeMissingKind(text: string, { profile, defaultResource }: NameCon
   const name = parts.at(-1)
   const kind = parts.at(-2)
   if (kind === undefined)
-    return `"${text}" has no kind. Write KIND/NAME, such as 'deployment/${name}' or 'pod/${name}'.`
+    return `"${abbreviateInput(text)}" has no kind. Write KIND/NAME, such as 'deployment/${abbreviateInput(name)}' or 'pod/${abbreviateInput(name)}'.`
   const problem = `the API has no kind "${kind}".`
   const similar = findSimilarName(
     kind,
@@ -188,7 +189,7 @@ function describeMissingKind(text: string, { profile, defaultResource }: NameCon
   )
   const suggestion = similar === undefined ? '' : ` Did you mean '${parts.with(parts.length - 2, similar).join('/')}'?`
   if (parts.length === 3) return problem + suggestion
-  const withNamespace = `'${kind}/${defaultResource?.singular ?? 'KIND'}/${name}'`
-  const example = defaultResource === undefined ? `, such as '${kind}/pod/${name}'` : ''
+  const withNamespace = `'${kind}/${defaultResource?.singular ?? 'KIND'}/${abbreviateInput(name)}'`
+  const example = defaultResource === undefined ? `, such as '${kind}/pod/${abbreviateInput(name)}'` : ''
   return `${problem}${suggestion} If "${kind}" is a namespace, write ${withNamespace}${example}, or pass { namespace: '${kind}' }.`
 }

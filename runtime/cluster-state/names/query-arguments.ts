@@ -1,5 +1,7 @@
 /** Parses the arguments of the queries that return Kubernetes objects. They follow the operands of `kubectl get`. */
+
 import * as v from 'valibot'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { rejectExtraArguments } from '#actor-model/options/arguments'
 import { parseOptions } from '#actor-model/options/parse'
 import { closedObject } from '#actor-model/options/schema'
@@ -127,7 +129,7 @@ function rejectSelectorAsName(call: string, kind: string, query: ObjectName, rea
   if (!/[=*]/.test(name) || reader.find(resource, name, namespace) !== undefined) return
   const labelSelector = name.includes('=') ? name : 'app=web'
   throw new UsageError(
-    `${call}: "${name}" is not a name. To select by labels, write ${call}('${kind}', { labelSelector: '${labelSelector}' }).`,
+    `${call}: "${abbreviateInput(name)}" is not a name. To select by labels, write ${call}('${kind}', { labelSelector: '${abbreviateInput(labelSelector)}' }).`,
   )
 }
 
@@ -142,7 +144,7 @@ function rejectNamespaceAsName(call: string, kind: string, query: ObjectName, re
   if (!isPlural && findRemovedObject(reader.store, resource, `${namespace}/${name}`) !== undefined) return
   if (reader.find(resource, name, namespace) !== undefined) return
   // If that namespace has no such objects, the answer is "none" for either meaning.
-  if (!isPlural && !hasCreatedObjects(reader, resource, name)) return
+  if (!isPlural && (!hasCreatedObjects(reader, resource, name) || hasHadNamesake(reader, query))) return
   throw new UsageError(
     `${call}: there is no ${resource.kind} named "${name}", but there is such a namespace. For the ${plural} in that namespace, write ${call}('${kind}', { namespace: '${name}' }). For one ${resource.kind} that may be missing, write ${call}('${singular}/${name}').`,
   )
@@ -155,15 +157,19 @@ function rejectNamespaceAsName(call: string, kind: string, query: ObjectName, re
 export function mayMeanNamespace(reader: ObjectReader, kind: unknown, query: ObjectName): boolean {
   const { resource, namespace, name } = query
   if (!resource.namespaced) return false
-  // An object is often named after its own namespace, so `exists('deployment', 'shop')` is right in the namespace shop.
-  if (name === namespace) return isShortName(resource, kind) && hasCreatedObjects(reader, resource, name)
-  if (reader.mirror !== undefined || !isStored(reader, 'namespaces', name)) return false
-  // A test may assert that the object is in its own namespace only.
-  const hasHadNamesake =
-    reader.list(resource).some(({ metadata }) => metadata.name === name) ||
-    findRemovedObject(reader.store, resource, `${name}/${name}`) !== undefined
-  return !hasHadNamesake && hasCreatedObjects(reader, resource, name)
+  // An object is often named after its own namespace, so `exists('secret', 'shop')` is right in the namespace shop.
+  const namesNamespace =
+    name === namespace
+      ? isShortName(resource, kind)
+      : reader.mirror === undefined && isStored(reader, 'namespaces', name)
+  return namesNamespace && hasCreatedObjects(reader, resource, name) && !hasHadNamesake(reader, query)
 }
+
+/** A test may assert that an object which is named after its namespace exists there only, or has gone. */
+const hasHadNamesake = (reader: ObjectReader, { resource, name }: ObjectName): boolean =>
+  reader.mirror === undefined &&
+  (reader.list(resource).some(({ metadata }) => metadata.name === name) ||
+    findRemovedObject(reader.store, resource, `${name}/${name}`) !== undefined)
 
 /** Whether `kind` is a name such as `pvc`, which stands for one object as well as for several. */
 const isShortName = ({ shortNames }: ResourceInfo, kind: unknown): boolean =>

@@ -115,7 +115,7 @@ export function rejectTextAsOptions(call: string, options: unknown): void {
     throw new UsageError(
       `${problem} Write options such as { namespace: 'shop' }. For the pods of a workload, write cluster.deployment('web').pods.`,
     )
-  throw new UsageError(`${problem} Write { ${key}: '${options}' }.`)
+  throw new UsageError(`${problem} Write { ${key}: '${abbreviateInput(options)}' }.`)
 }
 
 /**

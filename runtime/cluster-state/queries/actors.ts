@@ -10,6 +10,7 @@ import * as v from 'valibot'
 import type { AnyStateMachine } from 'xstate'
 import { findSimilarName } from '#actor-model/base/nearest'
 import type { Address } from '#actor-model/contract'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { parseOptions } from '#actor-model/options/parse'
 import { closedObject, expecting, stringSchema } from '#actor-model/options/schema'
 import { UsageError } from '#actor-model/options/usage-error'
@@ -95,7 +96,7 @@ function requireWorkingActors(system: ActorSystem, name: ComponentName): Address
   const advice =
     machine === undefined ? adviseOnComponentName(name, listAllInstances(system)) : `did you mean "${machine}"?`
   throw new UsageError(
-    `there is no machine "${name}", and no such component; ${advice}\n  "orrery draw --list" lists the built-in machines.`,
+    `there is no machine "${abbreviateInput(name)}", and no such component; ${advice}\n  "orrery draw --list" lists the built-in machines.`,
   )
 }
 
@@ -127,7 +128,7 @@ function getActor<M extends AnyStateMachine>(system: ActorSystem, address: strin
     isInsideComponent && !isBuiltInComponent(address)
       ? 'cluster.actors() lists them'
       : adviseOnComponentName(address, listAllInstances(system))
-  throw new PreconditionError(`no actor is running at "${address}"; ${advice}`)
+  throw new PreconditionError(`no actor is running at "${abbreviateInput(address)}"; ${advice}`)
 }
 
 /** Whether only the instance of the leader runs, as with the scheduler's cycle and the controllers. */
@@ -192,5 +193,6 @@ export function followObjectActor<M extends AnyStateMachine>(
 export function requireHost(system: ActorSystem, host: string): void {
   const { hosts } = system
   if (system.host(host)?.removed) throw new PreconditionError(`the host "${host}" has been removed`)
-  if (!hosts.includes(host)) throw new UsageError(`there is no host "${host}"; the hosts are ${hosts.join(', ')}`)
+  if (!hosts.includes(host))
+    throw new UsageError(`there is no host "${abbreviateInput(host)}"; the hosts are ${hosts.join(', ')}`)
 }

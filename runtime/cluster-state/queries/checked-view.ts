@@ -11,6 +11,7 @@ import { type ApiObject, objectKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { getEvaluation, reportRead } from '#runtime/actor-system/handles/reads'
 import type { ReadableCluster } from './object-reader.ts'
+import { toWatchedResult } from './reads.ts'
 
 /** The part of `Cluster` that views need. */
 export interface ViewSource extends ReadableCluster {
@@ -129,6 +130,7 @@ class CheckedView<Fields extends object> implements ProxyHandler<Fields> {
     const evaluation = getEvaluation()
     const isOfThisEvaluation = evaluation !== undefined && (evaluation === this.namedIn || evaluation === this.listedIn)
     if (isOfThisEvaluation) return definition.report(this.source, fields, field, value, evaluation !== this.namedIn)
+    if (field === 'object' && evaluation === undefined) return toWatchedResult(this.system, value)
     if (UNCHECKED_FIELDS.includes(field)) return value
     // This is a query like any other, so a condition that reads the view is evaluated again after each write.
     const tested = this.findTestedSource()

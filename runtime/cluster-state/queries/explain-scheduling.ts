@@ -4,6 +4,7 @@
  */
 
 import type { ActorAddress } from '#actor-model/contract'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { UsageError } from '#actor-model/options/usage-error'
 import { resolveFeatures } from '#api/versions/features'
 import type { BindingCycleInput } from '#machines/control-plane/kube-scheduler/binding/types'
@@ -59,7 +60,8 @@ export function explainPodScheduling(
   const call = 'cluster.explainScheduling'
   const { namespace, name } = parsePodName(call, cluster, pod, options)
   const object = cluster.reader.find('pods', name, namespace) as Pod | undefined
-  if (object === undefined) throw new UsageError(`${call}: there is no pod "${name}" in the namespace "${namespace}"`)
+  if (object === undefined)
+    throw new UsageError(`${call}: there is no pod "${abbreviateInput(name)}" in the namespace "${namespace}"`)
   return withSimulatedDate(
     () => cluster.system.wallClockMs,
     () => explainScheduling(getSchedulerState(cluster), object),

@@ -1,5 +1,6 @@
 /** Prints the network state of a node's kernel. */
 
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { netfilterActor } from '#machines/node/kube-proxy/netfilter'
 import { formatIptablesRules } from '#machines/node/kube-proxy/print/iptables'
 import { formatIpvsRules } from '#machines/node/kube-proxy/print/ipvs'
@@ -15,7 +16,9 @@ export function formatNodeProxyRules({ system, reader }: ReadableCluster, refere
   const node = parseNodeName(reference, { call: 'cluster.proxyRules', profile: reader.profile })
   const tables = readContext(system, netfilterActor.at(node))
   if (tables === undefined)
-    throw new PreconditionError(`"${node}" has no kube-proxy rules; name a node that is powered on and runs kube-proxy`)
+    throw new PreconditionError(
+      `"${abbreviateInput(node)}" has no kube-proxy rules; name a node that is powered on and runs kube-proxy`,
+    )
   if (tables.mode === 'ipvs') return formatIpvsRules(tables)
   return (tables.mode === 'iptables' ? formatIptablesRules : formatNftablesRules)(tables.rules, tables)
 }

@@ -1,5 +1,7 @@
 /** What the views of single objects share: their names, their queries, their lists, and the reports of their reads. */
+
 import type { AnyStateMachine } from 'xstate'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ResourceInfo } from '#api/schema/schema'
 import type { ApiObject } from '#protocol/objects'
@@ -249,7 +251,7 @@ export function queryView<View extends AnyObjectView>(
     const list =
       kind.resource === 'pods' || kind.resource === 'nodes' ? `${kind.resource}(` : `get('${resource.plural}', `
     throw new UsageError(
-      `${call}: "${name}" is not a name. To select by labels, write ${list}{ labelSelector: '${name}' }).`,
+      `${call}: "${abbreviateInput(name)}" is not a name. To select by labels, write ${list}{ labelSelector: '${abbreviateInput(name)}' }).`,
     )
   }
   const definition = new ObjectViewDefinition(kind, source, name, namespace)

@@ -1,5 +1,6 @@
 /** The summary of a pod, and the lists of pods in other summaries. */
 
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { checkArguments } from '#actor-model/options/arguments'
 import { type MemberCures, refuseMembers } from '#actor-model/options/members'
 import { stringSchema } from '#actor-model/options/schema'
@@ -96,7 +97,9 @@ function requireContainer(pod: Pod, name: string): void {
   const { initContainers = [], containers, ephemeralContainers = [] } = pod.spec
   const names = [...initContainers, ...containers, ...ephemeralContainers].map((container) => container.name)
   if (names.includes(name)) return
-  throw new UsageError(`the pod ${objectKey(pod)} has no container "${name}". Its containers are: ${names.join(', ')}.`)
+  throw new UsageError(
+    `the pod ${objectKey(pod)} has no container "${abbreviateInput(name)}". Its containers are: ${names.join(', ')}.`,
+  )
 }
 
 const STATE_CURE = 'Use "ready", "state?.running", "state?.waiting" or "state?.terminated".'

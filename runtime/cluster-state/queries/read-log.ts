@@ -280,12 +280,15 @@ export class ReadLog implements ObjectReadListener {
     return [...this.describeReads(), ...addLabel('Autoscaler', scaling)]
   }
 
-  /** Repeats the last evaluation for another listener, unless that could advance time or reach a real cluster. */
-  protected repeatEvaluation(listener: ObjectReadListener): void {
+  /**
+   * Repeats the last evaluation for another listener, and returns whether it is true. An exception counts as false.
+   * Returns undefined if a repetition could advance time or reach a real cluster.
+   */
+  protected repeatEvaluation(listener: ObjectReadListener): boolean | undefined {
     try {
-      if (this.lastEvaluation !== undefined) withReadListener(listener, this.lastEvaluation)
+      return this.lastEvaluation && withReadListener(listener, this.lastEvaluation) === true
     } catch {
-      // The listener has seen the reads before the exception, which the evaluation itself has already reported.
+      return false
     }
   }
 

@@ -64,6 +64,8 @@ export interface CallRead {
   readonly describeResult?: () => string
   /** Whether the result shows `targets`, as opposed to an error or the output of a container. */
   readonly showsTargets?: boolean
+  /** Whether a command names its namespace and has no selector, as one that expects an empty namespace does. */
+  readonly coversNamedNamespace?: boolean
   /** The IP address to which a request has failed. */
   readonly failedIp?: string | undefined
   /** The objects and lists that the call requested from the API. */
@@ -83,6 +85,10 @@ export interface ObjectReadListener extends ReadListener {
   readonly replaceList?: (items: object[], objects: readonly object[]) => object[]
   /** Returns what a condition receives in place of the value of a field that it reads from the view of `object`. */
   readonly replaceField?: (object: ApiObject, field: string, value: unknown) => unknown
+  /** Returns what a condition receives in place of the value of a field that it reads from a view that it has named. */
+  readonly replaceFieldRead?: (read: FieldRead) => unknown
+  /** Returns what the script receives in place of an API object. */
+  watchObject?(object: ApiObject): ApiObject
   onFieldRead?(read: FieldRead): void
   onObjectRead?(read: ObjectRead): void
   /** `every` was called on an empty list that should have items. `list` names that list, for a warning. */
@@ -116,6 +122,16 @@ export function toQueryResult<T>(result: T): T {
   return (listener?.replaceList?.(items, result) ?? items) as T
 }
 
+/** Like `toQueryResult`, but also lets the script's listener watch the objects. */
+export function toWatchedResult<T>(system: object, result: T): T {
+  const listener = findObjectListener(system)
+  if (listener?.watchObject === undefined) return toQueryResult(result)
+  if (!Array.isArray(result)) return (result && listener.watchObject(result as unknown as ApiObject)) as T
+  // Each query returns an array of its own, which the listener may be watching too.
+  for (const [i, object] of result.entries()) result[i] = listener.watchObject(object)
+  return result
+}
+
 /** Returns the views of `objects`. While a failed condition is explained, the list reports which of them it picks. */
 export function toSummaryList<View extends object>(views: View[], objects: readonly ApiObject[]): View[] {
   const listener: ObjectReadListener | undefined = getEvaluation()?.listener
@@ -135,10 +151,11 @@ export function reportFieldRead(system: object, read: FieldRead): unknown {
   const listener = findObjectListener(system)
   if (listener === undefined || typeof value === 'function') return value
   listener.onFieldRead?.(read)
+  if (field === 'object') return toWatchedResult(system, value)
   if (!isEvaluatingCondition()) return value
   if (read.readyWorkloads && listener.countsAsUnready?.(read.readyWorkloads)) return false
   if (!target.isKnown && Array.isArray(value) && value.length === 0) return createMissingList(listener, read)
-  return field === 'object' ? toQueryResult(value) : value
+  return listener.replaceFieldRead === undefined ? value : listener.replaceFieldRead(read)
 }
 
 /** `every` is true only because the list is empty, so it is reported as a read of a count of 0. */

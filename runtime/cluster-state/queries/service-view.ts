@@ -32,10 +32,10 @@ export interface ServiceView extends NamespacedView<Service> {
 
 const SLICES = 'endpointslices.discovery.k8s.io'
 
-const selectSlices = (slices: readonly ApiObject[], service: Service): EndpointSlice[] =>
+export const selectSlices = (slices: readonly ApiObject[], service: Service): EndpointSlice[] =>
   (slices as EndpointSlice[]).filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === service.metadata.name)
 
-function listReadyAddresses(slices: readonly EndpointSlice[], service: Service): string[] {
+export function listReadyAddresses(slices: readonly EndpointSlice[], service: Service): string[] {
   const family = service.spec.ipFamilies?.[0] ?? 'IPv4'
   const endpoints = slices.filter(({ addressType }) => addressType === family).flatMap((slice) => slice.endpoints ?? [])
   // The API says to treat an unknown readiness as ready.

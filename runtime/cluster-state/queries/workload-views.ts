@@ -13,7 +13,6 @@ import { followObjectActor } from './actors.ts'
 import type { ViewSource } from './checked-view.ts'
 import type { ObjectReader } from './object-reader.ts'
 import {
-  type CommonFields,
   computeLater,
   type NamespacedView,
   type QueriedObject,
@@ -153,7 +152,7 @@ function withWorkloadFields<Fields extends object>(
 
 type ReplicatedWorkload = Deployment | StatefulSet | DaemonSet
 
-function summarizeReplicas(object: ReplicatedWorkload | undefined, common: CommonFields) {
+export function summarizeReplicas<Common extends object>(object: ReplicatedWorkload | undefined, common: Common) {
   const status = (object?.status ?? {}) as Partial<NonNullable<Deployment['status'] & DaemonSet['status']>>
   const { desired = 0, reported = 0, rolledOut = false } = object === undefined ? {} : countReplicas(object)
   const available = (status.observedGeneration ?? 0) >= (object?.metadata.generation ?? 1) && reported >= desired

@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { type Address, describeActor } from '#actor-model/contract'
+import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { closedObject, oneOf, stringSchema } from '#actor-model/options/schema'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { cloudInstanceMachine } from '#machines/cloud/provider/instance'
@@ -98,7 +99,7 @@ export function requireNamed<T extends { readonly name: string }>(kind: string, 
     .map((item) => item.name)
     .join(', ')
   throw new UsageError(
-    `there is no ${kind} "${name}"; ${names ? `choose from ${names}` : `the cluster has no ${kind}s`}`,
+    `there is no ${kind} "${abbreviateInput(name)}"; ${names ? `choose from ${names}` : `the cluster has no ${kind}s`}`,
   )
 }
 export function requireWorker(cluster: ClusterHosts, name: string): WorkerHost {

@@ -36,7 +36,7 @@ import type { ApiObject, Deployment } from '#protocol/objects'
 import { assertMayAct } from '#runtime/actor-system/engines/reentry'
 import { rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
 import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
-import { findImpossibleField } from '#runtime/cluster-state/names/impossible-fields'
+import { findImpossibleField, findSelectedNode } from '#runtime/cluster-state/names/impossible-fields'
 import { parseSelector } from '#runtime/cluster-state/names/selection'
 import { type CallRead, reportCall } from '#runtime/cluster-state/queries/reads'
 import { getRedactor, listRequestSecrets } from '#runtime/inspection/redaction/cluster-redactor'
@@ -84,6 +84,8 @@ export class KubectlRunner {
   >()
   /** For each command line that changes the objects that it selects, whether it has ever selected one. */
   readonly selections = new Map<string, { readonly verb: string; readonly hasMatched: boolean }>()
+  /** The nodes that commands have named in `--field-selector`. */
+  readonly selectedNodes = new Set<string>()
   /** The number of commands started. A fork continues from it, so that actor addresses stay unique. */
   commandCount: number
   private readonly cluster: RunnerTarget
@@ -131,7 +133,9 @@ export class KubectlRunner {
     const startMs = this.cluster.clock.now
     const reportResult = (result: KubectlResult, description: string, showsTargets = false): void => {
       const describeResult = () => describeCommandRead(this.cluster.reader, getTitle(command), result)
-      this.reportRead({ startMs, description, describeResult, showsTargets }, requests)
+      const hasSelector = flags.selector !== undefined || flags.fieldSelector !== undefined
+      const coversNamedNamespace = flags.namespace !== undefined && !hasSelector
+      this.reportRead({ startMs, description, describeResult, showsTargets, coversNamedNamespace }, requests)
     }
     const isCheck = verb.isCheck && flags.watch !== false && flags.dryRun !== 'client'
     // For the other verbs, a timeout of 0 means no limit.
@@ -159,6 +163,8 @@ export class KubectlRunner {
       this.recordWarnings('kubectl', name, [warning])
     }
     if (flags.fieldSelector !== undefined) this.warnOfImpossibleField(name, flags.fieldSelector, requests)
+    const node = findSelectedNode(flags.fieldSelector)
+    if (node !== undefined) this.selectedNodes.add(node)
     if (!verb.isCheck && !verb.isReadOnly) this.recordSelection(command, result, requests)
     // A drain checks its own effect, so the check counts as coming after it.
     if (isCheck && !isVacuous) this.cluster.clock.checkedWaits++

@@ -51,7 +51,7 @@ export const WARNINGS = {
     group: 'Conditions',
     meaning:
       'A condition or an assertion listed objects in a namespace that never had any of that kind, while another namespace did. A check such as `every(…)` is true for an empty list, so it may have checked nothing.',
-    cure: "Pass the right namespace to the query, as in `c.pods({ namespace: 'shop' })`. To assert that a namespace has no such object, use `exists` or the `length` of the whole list.",
+    cure: "Pass the right namespace to the query, as in `c.pods({ namespace: 'shop' })`. To assert that a namespace has no such object, use `exists`, the `length` of the whole list, or `kubectl get` with `--namespace`.",
     subject: CONDITION,
   },
   'empty-list': {
@@ -78,8 +78,8 @@ export const WARNINGS = {
   'stale-status': {
     group: 'Conditions',
     meaning:
-      'An `always` condition read the status of an object while nothing was updating it, for example because the control plane was down. A Deployment then keeps its last status, and can look available although its pods are gone. An assertion gets this warning if the controller of a workload is stopped, and the status counts more ready pods than there are.',
-    cure: 'End the fault before the test ends, or check requests from `traffic()` in place of a status.',
+      'An `always` condition read the status of an object while nothing was updating it, for example because the control plane was down. A Deployment then keeps its last status, and can look available although its pods are gone. An `always` condition or an assertion also gets this warning if your test has stopped a controller, and the status disagrees with the objects that it summarizes.',
+    cure: "End the fault earlier, or check the pods or requests from `traffic()` in place of a status. To test that a status is frozen, read the workload's `pods` in the same check.",
     subject: CONDITION,
   },
   'unreached-sometimes': {
@@ -392,7 +392,7 @@ export const WARNINGS = {
     group: 'Command line',
     meaning:
       '`orrery run` or `orrery check` could not test an object, such as a workload that has no pods. Any test also warns of a Flux or Argo CD application that was not rendered. The result says nothing about that object.',
-    cure: 'The warning says what to change. For example, give a Deployment at least one replica, or give a DaemonSet a node that it matches. If the object is meant to be idle, you can turn the warning off for `orrery run`.',
+    cure: 'The warning says what to change. For example, give a Deployment at least one replica, or give a DaemonSet a node that it matches. If the object is meant to be idle, you can turn the warning off. `orrery check` only counts most of these cases in its line `Not checked`, unless you set this warning to `fail`.',
   },
   'late-exit': {
     group: 'Command line',

@@ -76,8 +76,12 @@ export function defineController<T extends ApiObject = CustomObject>(
   )
   const machine = getMachine([])
   const caches = [...new Set([resource, ...owned, ...handlers.keys()])].map((watched) => ({ resource: watched }))
+  const requeueReason = `the ${name} controller's requeueAfter`
   return {
-    ...defineQueueController({ name, resource, object: machine.id, workers, caches, mapToKeys }, machine),
+    ...defineQueueController(
+      { name, resource, object: machine.id, workers, caches, mapToKeys, requeueReason },
+      machine,
+    ),
     resources,
     bindExternalSystems: getMachine,
   }

@@ -223,7 +223,9 @@ function advance<Output, Input>(
   }
   if (isSuspended()) return { ...history, requests, status: 'active', output: undefined, error: undefined }
   // The test looks for a misspelt selector among the lists that were empty.
-  const emptyLists = accessLog.reads.filter(({ labelSelector, objects }) => labelSelector && objects.length === 0)
+  const emptyLists = accessLog.reads.filter(
+    (read) => (read.labelSelector || read.fieldSelector) && read.objects.length === 0,
+  )
   return { ...end, ...(emptyLists.length > 0 && { emptyLists }) }
 }
 

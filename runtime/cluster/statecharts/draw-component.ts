@@ -18,6 +18,7 @@ import {
   type ComponentPicture,
   layoutComponentFlow,
   renderComponentSvg,
+  SLIDE_WIDTH_PX,
   toComponentFigure,
 } from '#runtime/diagrams/component'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
@@ -35,7 +36,7 @@ import {
   toRegionBox,
 } from '#runtime/inspection/pictures/component-boxes'
 import { createGenericMachine, GENERIC_MACHINES } from './generic-machines.ts'
-import { findBuiltInMachine } from './machine-name.ts'
+import { findBuiltInMachine, type MachinePreference } from './machine-name.ts'
 
 const MAX_NAMES_PER_GROUP = 4
 
@@ -81,7 +82,8 @@ async function drawComponent<Slide extends boolean | undefined>(
  * instead.
  *
  * For a built-in controller, the diagram shows the machine that reconciles one object, so `jobControllerMachine` is
- * drawn as `jobMachine`. An overlay and the format `'json'` always describe the machine that you passed.
+ * drawn as `jobMachine`. With `statechart: true`, an overlay or the format `'json'`, it shows the machine that you
+ * passed.
  *
  * @param subject A machine, a component such as `'scheduler'` or `'job-controller'`, or any other built-in name that
  *   `orrery draw` takes, such as the statechart `'pod-worker'`.
@@ -102,7 +104,8 @@ export async function drawStatechart<Slide extends boolean | undefined = undefin
       "drawStatechart takes the result of createMachine, or the name of a component such as 'deployment-controller'",
     )
   const machine = subject
-  if (options.overlay !== undefined || options.format === 'json') return drawMachine(machine, options)
+  const needsGivenMachine = options.statechart || options.overlay !== undefined || options.format === 'json'
+  if (needsGivenMachine) return drawMachine(machine, options)
   const builtIn = findOriginalMachine(machine)
   const worker = builtIn && findControllerWorker(builtIn.id)
   if (worker === undefined || worker === machine.id) return drawMachine(machine, options)
@@ -118,7 +121,7 @@ function drawByName<Slide extends boolean | undefined>(
   const component = findComponent(resolveComponentName(name))
   const needsStatechart = STATECHART_OPTIONS.some((option) => (options[option] ?? false) !== false)
   if (component !== undefined && !needsStatechart) return drawComponent(component, options)
-  return drawMachine(findMachineToDraw(name), options)
+  return drawMachine(findMachineToDraw(name, options.statechart ? 'named' : 'worker'), options)
 }
 
 /** The result of `provide` shares the configuration of a built-in machine, whereas a user's own may only share the id. */
@@ -137,11 +140,11 @@ export function drawMachine<Slide extends boolean | undefined = undefined>(
 export const getComponentMachine = (machineId: string): AnyStateMachine =>
   builtInMachines.find(({ id }) => id === machineId) as AnyStateMachine
 
-function findMachineToDraw(name: string): AnyStateMachine {
+function findMachineToDraw(name: string, preference: MachinePreference): AnyStateMachine {
   const generic = GENERIC_MACHINES.find(({ id }) => id === name)
   if (generic !== undefined) return createGenericMachine(generic)
   try {
-    return findBuiltInMachine(name, false).machine
+    return findBuiltInMachine(name, preference).machine
   } catch (error) {
     throw error instanceof UsageError ? new DiagramOptionsError(error.message) : error
   }
@@ -159,7 +162,7 @@ async function createPicture(component: Component, options: ComponentOptions): P
   const boxes = showsGroups ? listGroupBoxes(component) : parts.map((part) => toBox(component, part, options))
   const mainBox = main === undefined ? CONTROL_LOOP_BOX : toBox(component, main, options)
   for (const [path, work] of Object.entries(regions)) boxes.push(toRegionBox(mainBox, path, work))
-  const flow = await layoutComponentFlow(createFlow(component))
+  const flow = await layoutComponentFlow(createFlow(component), options.slide ? SLIDE_WIDTH_PX : undefined)
   return { title: name, purpose, peers, boxes, main: { ...mainBox, flow } }
 }
 

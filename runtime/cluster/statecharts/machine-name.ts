@@ -18,22 +18,29 @@ const GENERIC_INSTANCES = GENERIC_MACHINES.flatMap((generic) => listInstances(ge
 const MAX_LISTED_IDS = 8
 
 /**
- * Returns the machine that fits best, and the ids of the others that fit. A controller's name means the machine that
- * does its work. A part of an id selects nothing, and only leads to a suggestion.
+ * What a name means if it fits several machines. With `'worker'`, a controller's name means the machine that does its
+ * work, and with `'named'` the controller's own machine. `'lifecycle'` is like `'worker'`, but a kind means its lifecycle.
+ */
+export type MachinePreference = 'worker' | 'named' | 'lifecycle'
+
+/**
+ * Returns the machine that fits best, and the ids of the others that fit. A part of an id selects nothing, and only
+ * leads to a suggestion.
  *
  * @param name Such as `pod-worker`, `statefulSetMachine`, `hpa` or `kube-scheduler`, in any case.
  * @throws {UsageError} When no machine fits, or several fit and none of them is the main one.
  */
 export function findBuiltInMachine(
   name: string,
-  prefersLifecycle: boolean,
+  preference: MachinePreference = 'worker',
   profile: ApiProfile = getApiProfile(resolveFeatures(resolveClusterOptions({}))),
 ): { readonly machine: AnyStateMachine; readonly related: readonly string[] } {
   const resource = findResourceByAlias(profile, name)
   const lifecycle = resource && findLifecycleMachine(resource.kind)
   const group = listMachinesOfComponent(name)
   const exact = [
-    prefersLifecycle ? lifecycle : undefined,
+    preference === 'lifecycle' ? lifecycle : undefined,
+    preference === 'named' ? findById(resolveControllerAlias(name)) : undefined,
     findWorker(resolveComponentName(name)) ??
       findById(name) ??
       MACHINES.find(({ id }) => id === findComponent(name)?.process),
@@ -69,6 +76,9 @@ const findController = (subject: string): AnyStateMachine | undefined =>
 
 /** Removes what differs between an id, an export and a component: case, hyphens, `kube-` and `Machine`. */
 const normalize = (name: string): string => name.toLowerCase().replaceAll(/^kube-|[-_ ]|(?<=.)machine$/g, '')
+
+const resolveControllerAlias = (name: string): string =>
+  Object.entries(CONTROLLER_ALIASES).find(([alias]) => normalize(alias) === normalize(name))?.[1] ?? name
 
 const findById = (name: string): AnyStateMachine | undefined =>
   MACHINES.find(({ id }) => [normalize(id), id.replaceAll('-', '')].includes(normalize(name)))

@@ -95,7 +95,7 @@ const PROBE_INTERVAL_MS = 5_000
 /** A write that was in flight when a wait began says nothing about the control plane since. */
 export const IN_FLIGHT_MS = 1_000
 /** Three missed heartbeats. */
-export const SILENT_NODE_MS = 30_000
+const SILENT_NODE_MS = 30_000
 const NODE_CHECK_INTERVAL_MS = 5_000
 /** How long after a change idle time is simulated while a Lease is overdue. That suffices to call its holder silent. */
 const LEASE_WATCH_MS = SILENT_NODE_MS + 2 * NODE_CHECK_INTERVAL_MS

@@ -5,7 +5,7 @@
 
 import type { SequenceDiagram, SequenceMessage } from '../sequence.ts'
 import { type Point, renderRect, renderText, type Size } from '../svg.ts'
-import { LINE_HEIGHT_PX, measureText } from '../text.ts'
+import { LINE_HEIGHT_PX, measureText, splitLongWord, type TextStyle } from '../text.ts'
 
 /** These are drawn translucent, so that they suit both themes. Red is left to failures. */
 const NAME_COLOURS = ['#3b8eea', '#e0a010', '#2fae66', '#a565e0', '#18b5c4', '#e068b0', '#8a8f3a', '#8391a7']
@@ -34,15 +34,19 @@ export interface Label extends Size {
   readonly spans: readonly (Span & Point)[]
 }
 
+/** The text of a wait is bold, and some viewers do not squeeze a text into its `textLength`. */
+const STYLES_BY_CLASS: Readonly<Record<string, TextStyle>> = { heading: 'heading', timer: 'name' }
+
 const measureSpan = ({ text, className, colour }: Span): number =>
-  measureText(text, className === 'heading' ? 'heading' : 'body') + (colour ? 2 * NAME_PADDING_PX : 0)
+  measureText(text, STYLES_BY_CLASS[className]) + (colour ? 2 * NAME_PADDING_PX : 0)
 
 /** Splits text into words, each of which stays on one line. A short name and its punctuation are separate spans. */
 function splitIntoWords(phrase: Span, colours: NameColours, maxWidthPx: number): Span[][] {
   const splitWord = (text: string): Span[][] => {
     const [, before = '', name = '', after = ''] = /^([("]?(?:[\w-]+\/)?)(.*?)([*,:;.)"]*)$/.exec(text) ?? []
     const colour = phrase.className === 'heading' ? undefined : colours.get(name)
-    if (colour) {
+    const hasRoomForChip = measureSpan({ ...phrase, text }) + 2 * NAME_PADDING_PX <= maxWidthPx
+    if (colour && hasRoomForChip) {
       const spans = [
         { ...phrase, text: before },
         { text: name, className: '', colour },
@@ -50,13 +54,7 @@ function splitIntoWords(phrase: Span, colours: NameColours, maxWidthPx: number):
       ]
       return [spans.filter((span) => span.text !== '')]
     }
-    if (measureSpan({ ...phrase, text }) <= maxWidthPx) return [[{ ...phrase, text }]]
-    // A word that is longer than a line, such as an image digest, fills whole lines.
-    const pieces = ['']
-    for (const character of text) {
-      if (measureSpan({ ...phrase, text: pieces.at(-1) + character }) > maxWidthPx) pieces.push('')
-      pieces[pieces.length - 1] += character
-    }
+    const pieces = splitLongWord(text, maxWidthPx, STYLES_BY_CLASS[phrase.className])
     return pieces.map((piece) => [{ ...phrase, text: piece }])
   }
   return (phrase.text.match(/\S+/g) ?? []).flatMap(splitWord)
@@ -110,7 +108,7 @@ export function renderLabel({ spans }: Label, corner: Point): string {
   const elements = spans.map((span) => {
     const x = corner.x + span.x
     const y = corner.y + span.y
-    if (!span.colour) return renderText([span.text], { x, y }, span.className)
+    if (!span.colour) return renderText([span.text], { x, y }, span.className, 'start', STYLES_BY_CLASS[span.className])
     const chip = renderRect({ x, y: y + 0.5, width: measureSpan(span), height: LINE_HEIGHT_PX - 1 }, 'chip', 4)
     return `<g fill="${span.colour}" fill-opacity=".3">${chip}</g>${renderText([span.text], { x: x + NAME_PADDING_PX, y })}`
   })

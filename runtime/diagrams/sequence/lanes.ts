@@ -39,16 +39,18 @@ export interface LaneOptions {
   /** Stretches or shortens the arrows to reach this width, as far as the headings allow. Default: what the labels need. */
   readonly targetWidthPx?: number | undefined
   readonly hasTurnedHeads?: boolean
+  /** The length at which a heading wraps. Longer lines make a turned heading narrower, but higher. Default 92. */
+  readonly maxTitlePx?: number
 }
 
 /** Breaks a title after slashes, hyphens and spaces, but not before a number, so that `node-1` stays whole. */
-function wrapTitle(title: string): string[] {
+function wrapTitle(title: string, maxTitlePx: number): string[] {
   const lines = ['']
   const parts = title
     .split(/(?<=[/ ])(?!\d)/)
-    .flatMap((name) => (measureText(name) > MAX_TITLE_PX ? name.split(/(?<=-)(?!\d)/) : name))
+    .flatMap((name) => (measureText(name) > maxTitlePx ? name.split(/(?<=-)(?!\d)/) : name))
   for (const part of parts) {
-    if (lines.at(-1) !== '' && measureText(lines.at(-1) + part) > MAX_TITLE_PX) lines.push('')
+    if (lines.at(-1) !== '' && measureText(lines.at(-1) + part) > maxTitlePx) lines.push('')
     lines[lines.length - 1] += part
   }
   return lines.map((line) => line.trim())
@@ -80,16 +82,17 @@ export function layoutLanes(
   diagram: SequenceDiagram,
   colours: NameColours,
   leftPx: number,
-  { targetWidthPx, hasTurnedHeads = false }: LaneOptions,
+  { targetWidthPx, hasTurnedHeads = false, maxTitlePx = MAX_TITLE_PX }: LaneOptions,
 ): LaneLayout {
-  const arrows = measureArrows(diagram, colours)
+  // With so many lanes, the few arrows that could grow would crowd all other lanes together.
+  const arrows = hasTurnedHeads ? undefined : measureArrows(diagram, colours)
   const groups = listGroupSpans(diagram)
   // The slack is the part of a lane's position that only labels need.
   const placed = new Map<string, Lane & { readonly slackPx: number }>()
   let right = leftPx + HEAD_GAP_PX
   let slackPx = 0
   for (const id of diagram.lanes) {
-    const lines = wrapTitle(getLaneTitle(diagram, id))
+    const lines = wrapTitle(getLaneTitle(diagram, id), maxTitlePx)
     // A group that ends here shares the width of its title among its lanes.
     const group = groups.find(({ last }) => last === id)
     const firstOfGroup = group && placed.get(group.first)
@@ -102,7 +105,7 @@ export function layoutLanes(
     if (groups.some(({ first }) => first === id)) right += GROUP_PADDING_PX
     const closestX = right + HEAD_GAP_PX + width / 2
     let x = closestX
-    for (const [other, lengthPx] of arrows.get(id) ?? [])
+    for (const [other, lengthPx] of arrows?.get(id) ?? [])
       x = Math.max(x, (placed.get(other)?.x ?? -Infinity) + lengthPx)
     slackPx += x - closestX
     placed.set(id, { lines, x, width, slackPx })

@@ -1,8 +1,9 @@
 /** Assembles the lanes, rows and footnotes of a sequence diagram, for a document, the inspector or a slide. */
+import { PAGE_SIZE } from '../page.ts'
 import { isBanner, type SequenceDiagram, type SequenceMessage } from '../sequence.ts'
 import type { Figure } from '../slides.ts'
 import { type DiagramTheme, type ExtraRules, renderRect, renderSvgDocument, renderText } from '../svg.ts'
-import { LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
+import { LINE_HEIGHT_PX, measureText, wrapFootnote } from '../text.ts'
 import { formatRowTime, listFootnotes, listGroupSpans } from './annotations.ts'
 import { assignNameColours, layoutLabel, renderLabel } from './label.ts'
 import {
@@ -17,6 +18,11 @@ import {
 import { type RowFrame, renderRow } from './rows.ts'
 
 const MARGIN_PX = 10
+const BRACKET_STEP_PX = 6
+/** The rows of a picture that should fit a page or a slide can be this much closer than in the inspector. */
+export const MIN_ROW_GAP_PX = -1
+/** If there are very many lanes, their turned headings may be this long, so that most take a single line. */
+const CROWDED_TITLE_PX = 180
 
 const listExtraRules: ExtraRules = (colors) => [
   `.lane-group{fill:${colors.line};fill-opacity:.13}`,
@@ -66,9 +72,14 @@ interface BodyOptions {
   readonly currentRow?: SequenceMessage | undefined
 }
 
+interface Extent {
+  readonly top: number
+  readonly bottom: number
+}
+
 function renderRows(rows: readonly SequenceMessage[], columns: Columns, options: BodyOptions) {
   const elements: string[] = []
-  const extents = new Map<number | undefined, { readonly top: number; readonly bottom: number }>()
+  const extents = new Map<number | undefined, Extent>()
   let top = options.top
   let previousTime = ''
   for (const row of rows) {
@@ -84,13 +95,27 @@ function renderRows(rows: readonly SequenceMessage[], columns: Columns, options:
     previousTime = time || previousTime
     top = bottom + (options.rowGapPx ?? 0)
   }
-  // A bracket marks the rows that a fold repeats, if they are on this page.
-  const brackets = rows.flatMap(({ repeats = [] }) => {
+  const repeated = rows.flatMap(({ repeats = [] }) => {
     const [first, last] = repeats.map((number) => extents.get(number))
-    if (!first || !last) return []
-    return `<path class="line fold" d="M${columns.left + 2} ${first.top + 4}h-6V${last.bottom}h6"/>`
+    return first && last ? { top: first.top + 4, bottom: last.bottom } : []
   })
-  return { elements: [...elements, ...new Set(brackets)], bottom: top + 8 }
+  return { elements: [...elements, ...renderBrackets(repeated, columns.left)], bottom: top + 8 }
+}
+
+/** A bracket marks the rows that a fold repeats, if they are on this page. Brackets that overlap stand side by side. */
+function renderBrackets(extents: readonly Extent[], left: number): string[] {
+  const placed: (Extent & { readonly column: number })[] = []
+  for (const { top, bottom } of extents.toSorted((a, b) => a.top - b.top || b.bottom - a.bottom)) {
+    const overlapping = placed.filter((other) => other.bottom > top)
+    if (overlapping.some((other) => other.top === top && other.bottom === bottom)) continue
+    let column = 0
+    while (overlapping.some((other) => other.column === column)) column++
+    placed.push({ top, bottom, column })
+  }
+  return placed.map(({ top, bottom, column }) => {
+    const x = left - 3 + column * BRACKET_STEP_PX
+    return `<path class="line fold" d="M${x} ${top}h-4V${bottom}h4"/>`
+  })
 }
 
 /** Renders the headings of the lanes, and the rows below them. The figure ends where the lifelines do. */
@@ -124,26 +149,29 @@ export function findTitleRow({ messages, originMs }: SequenceDiagram): SequenceM
 
 interface SequenceSvgOptions {
   readonly theme?: DiagramTheme | undefined
-  /** The element of `diagram.messages` to highlight. */
-  readonly currentRow?: SequenceMessage | undefined
-  /** The width of the viewer's pane. The picture is wider only if even the turned headings of its lanes need that. */
-  readonly widthPx?: number
+  /**
+   * The width of the picture, which is wider only if even the turned headings of its lanes need that. Default: what the
+   * labels need, up to the width of a page.
+   */
+  readonly widthPx?: number | undefined
 }
 
 export function renderSequenceSvg(diagram: SequenceDiagram, options: SequenceSvgOptions = {}): string {
-  const columns = options.widthPx === undefined ? layoutColumns(diagram) : fitColumns(diagram, options.widthPx)
+  const targetWidthPx = options.widthPx ?? Math.min(PAGE_SIZE.width, layoutColumns(diagram).width)
+  let columns = fitColumns(diagram, targetWidthPx)
+  if (columns.width > targetWidthPx)
+    columns = layoutColumns(diagram, { targetWidthPx, hasTurnedHeads: true, maxTitlePx: CROWDED_TITLE_PX })
   const { left, right, width } = columns
   const titleRow = findTitleRow(diagram)
   const title = titleRow && layoutLabel(titleRow, columns.colours, right - left)
   const messages = diagram.messages.slice(title ? 1 : 0)
   const top = title ? title.height + 26 : MARGIN_PX
-  const body = renderBody({ ...diagram, messages }, columns, { top, currentRow: options.currentRow })
-  const footnotes = listFootnotes(diagram).flatMap((text) => wrapText(text, right - left))
-  const footnotesTop = body.height + columns.headHeightPx + MARGIN_PX
+  const body = renderBody({ ...diagram, messages }, columns, { top, rowGapPx: MIN_ROW_GAP_PX })
+  const footnotes = listFootnotes(diagram).flatMap((text) => wrapFootnote(text, right - left))
+  const footnotesTop = body.height + MARGIN_PX / 2
   const elements = [
     ...body.elements,
     title ? renderLabel(title, { x: left, y: 14 }) : '',
-    ...renderLaneHeads(columns, body.height),
     renderText(footnotes, { x: left, y: footnotesTop }, 'muted'),
   ]
   const height = footnotesTop + footnotes.length * LINE_HEIGHT_PX + MARGIN_PX

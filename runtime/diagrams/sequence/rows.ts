@@ -16,6 +16,8 @@ export interface RowFrame {
   readonly right: number
   readonly getLaneX: (lane: string) => number
   readonly colours: NameColours
+  /** Default: {@link MIN_LABEL_PX}. */
+  readonly minLabelPx?: number
 }
 
 interface RenderedRow {
@@ -45,11 +47,12 @@ const renderLevelArrow = (fromX: number, toX: number, y: number, className?: str
     className,
   )
 
-function renderMessage(row: SequenceMessage, { right, getLaneX, colours }: RowFrame, top: number): RenderedRow {
+function renderMessage(row: SequenceMessage, frame: RowFrame, top: number): RenderedRow {
+  const { right, getLaneX, colours, minLabelPx = MIN_LABEL_PX } = frame
   const fromX = getLaneX(row.from)
   const toX = getLaneX(row.to)
   const start = Math.min(fromX, toX) + measureIndent(row)
-  const label = layoutLabel(row, colours, Math.max(MIN_LABEL_PX, Math.min(MAX_LABEL_PX, right - start)))
+  const label = layoutLabel(row, colours, Math.max(minLabelPx, Math.min(MAX_LABEL_PX, right - start)))
   const box = { ...label, x: Math.min(start, right - label.width), y: top + 3 }
   const distanceToSenderPx = Math.max(box.x - fromX, fromX - box.x - box.width)
   const isAboveBadge = row.number !== undefined && distanceToSenderPx < measureBadge(row) / 2
@@ -100,22 +103,22 @@ function getBannerClass({ kind, isFailure }: SequenceMessage): string {
 
 function renderBanner(row: SequenceMessage, { left, right, colours }: RowFrame, top: number): RenderedRow {
   const label = layoutLabel(row, colours, right - left - 2 * PADDING_PX)
-  const box = { x: left, y: top + 7, width: right - left, height: label.height + 10 }
-  const svg = renderRect(box, getBannerClass(row), 4) + renderLabel(label, { x: left + PADDING_PX, y: box.y + 5 })
-  return { svg, y: box.y + 5 + LINE_HEIGHT_PX / 2, bottom: box.y + box.height + 2 }
+  const box = { x: left, y: top + 6, width: right - left, height: label.height + 6 }
+  const svg = renderRect(box, getBannerClass(row), 4) + renderLabel(label, { x: left + PADDING_PX, y: box.y + 3 })
+  return { svg, y: box.y + 3 + LINE_HEIGHT_PX / 2, bottom: box.y + box.height + 1 }
 }
 
 /** Renders a dotted line that interrupts the lifelines. */
 function renderWait(row: SequenceMessage, { left, right, colours }: RowFrame, top: number): RenderedRow {
   const label = layoutLabel(row, colours, right - left - 2 * PADDING_PX)
-  const box = { x: left, y: top + 6, width: right - left, height: label.height }
+  const box = { x: left, y: top + 4, width: right - left, height: label.height }
   const x = Math.round((left + right - label.width) / 2)
   const y = box.y + LINE_HEIGHT_PX / 2
   const dots = `<path class="line" stroke-dasharray="1 4" d="M${left} ${y}H${x - PADDING_PX}M${x + label.width + PADDING_PX} ${y}H${right}"/>`
   return {
     svg: renderRect(box, 'paper', 0) + dots + renderLabel(label, { x, y: box.y }),
     y,
-    bottom: box.y + box.height + 1,
+    bottom: box.y + box.height - 1,
   }
 }
 

@@ -3,10 +3,9 @@ import { isBanner, type SequenceDiagram, type SequenceMessage } from '../sequenc
 import { type Figure, MAX_FIGURE_SIZE, splitIntoSlides } from '../slides.ts'
 import { LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
 import { listFootnotes } from './annotations.ts'
-import { dropUnusedLanes, findTitleRow, layoutColumns, renderBody } from './render-svg.ts'
+import { dropUnusedLanes, findTitleRow, layoutColumns, MIN_ROW_GAP_PX, renderBody } from './render-svg.ts'
 
 /** Rows move apart to fill a slide, or a little closer to fit on it. */
-const MIN_ROW_GAP_PX = -1
 const MAX_ROW_GAP_PX = 10
 /** A title that is wider than this as body text would be set too small. */
 const MAX_TITLE_PX = 600

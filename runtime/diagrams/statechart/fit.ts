@@ -34,13 +34,15 @@ const ALTERNATIVE_STYLES = [
   { ...COMPACT, direction: 'RIGHT' },
 ]
 /** The captions of a main flow are words, which can wrap more narrowly than the names of events and guards. */
-const FLOW_STYLES = [
+const FLOW_STYLES = [SPACIOUS, { ...COMPACT, textWidthPx: 340 }, COMPACT, { ...COMPACT, direction: 'RIGHT' }]
+const LOW = { ...COMPACT, isNarrow: true, hasLowBoxes: true }
+const BRIEF_FLOW_STYLES = [
   { ...COMPACT, textWidthPx: 340 },
   COMPACT,
-  { ...COMPACT, direction: 'RIGHT' },
-  { ...COMPACT, direction: 'RIGHT', textWidthPx: 70 },
-  { ...COMPACT, isNarrow: true },
-  { ...COMPACT, isNarrow: true, textWidthPx: 70, placement: 'SIMPLE' },
+  { ...LOW, textWidthPx: 340 },
+  { ...LOW, textWidthPx: 150 },
+  LOW,
+  { ...LOW, textWidthPx: 70, placement: 'SIMPLE' },
 ]
 
 /** Whether the full chart is too large to show all levels, so that its layout depends on the states to reveal. */
@@ -66,13 +68,9 @@ const getRoomAboveNotes = ({ notes }: StatechartView, { width, height }: Size): 
 
 const getScale = ({ width, height }: Size, panel: Size) => Math.min(panel.width / width, panel.height / height)
 
-async function layoutViewToFit(
-  view: StatechartView,
-  panel: Size,
-  styles = ALTERNATIVE_STYLES,
-): Promise<StatechartLayout> {
+async function layoutViewToFit(view: StatechartView, panel: Size): Promise<StatechartLayout> {
   let best = await layoutStatechartView(view)
-  for (const style of styles) {
+  for (const style of ALTERNATIVE_STYLES) {
     if (getScale(best, panel) >= MIN_LEGIBLE_SCALE) break
     const layout = await layoutStatechartView(view, style)
     if (getScale(layout, panel) > Math.min(MIN_LEGIBLE_SCALE, MIN_GAIN * getScale(best, panel))) best = layout
@@ -80,15 +78,25 @@ async function layoutViewToFit(
   return best
 }
 
-/** Leaves out the details below the headings, and the legend, if that lets more of the flow be seen. */
-async function layoutFlowToFit(flow: StatechartView, panel: Size): Promise<StatechartLayout> {
-  const room = getRoomAboveNotes(flow, panel)
-  const detailed = await layoutViewToFit(flow, room, FLOW_STYLES)
-  if (getScale(detailed, room) >= MIN_LEGIBLE_SCALE) return detailed
+/**
+ * Returns the first layout that fits, leaving out the details below the headings and the legend if it must. If none
+ * fits, it returns the lowest of those that are narrow enough, because the panel can grow downwards, but not sideways.
+ */
+export async function layoutFlowToFit(flow: StatechartView, panel: Size): Promise<StatechartLayout> {
   // A question stays, because the arrows answer it.
   const headings = flow.nodes.map((node) => ({ ...node, body: node.body.filter((text) => text.endsWith('?')) }))
-  const brief = await layoutViewToFit({ ...flow, nodes: headings, notes: [] }, panel, FLOW_STYLES)
-  return getScale(brief, panel) > getScale(detailed, room) ? brief : detailed
+  const attempts = [
+    ...FLOW_STYLES.map((style) => ({ view: flow, style })),
+    ...BRIEF_FLOW_STYLES.map((style) => ({ view: { ...flow, nodes: headings, notes: [] }, style })),
+  ]
+  const layouts: StatechartLayout[] = []
+  for (const { view, style } of attempts) {
+    const layout = await layoutStatechartView(view, style)
+    if (getScale(layout, getRoomAboveNotes(view, panel)) >= MIN_LEGIBLE_SCALE) return layout
+    layouts.push(layout)
+  }
+  const getOverhangPx = ({ width }: Size): number => Math.max(0, width * MIN_LEGIBLE_SCALE - panel.width)
+  return layouts.sort((a, b) => getOverhangPx(a) - getOverhangPx(b) || a.height - b.height)[0] as StatechartLayout
 }
 
 /** The steps that `meta.slide` selects, the names of the states, or the states with every label. */

@@ -4,7 +4,7 @@
  * flow gets a frame with its title, and only has to fit a width.
  */
 
-import { MAX_FIGURE_SIZE } from '../slides.ts'
+import { PAGE_SIZE } from '../page.ts'
 import { markAllPasses } from './latest-pass.ts'
 import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './layout.ts'
 import type { Statechart } from './model.ts'
@@ -20,10 +20,7 @@ const FLOW_STYLES = [
 const NARROWEST_FLOW_STYLE = { ...SPACIOUS, textWidthPx: 110, isCompact: true }
 
 /** Lays out a flow from left to right, or downwards if `widthPx` is too narrow for that. */
-export async function layoutFlow(
-  view: StatechartView,
-  widthPx: number = MAX_FIGURE_SIZE.width,
-): Promise<StatechartLayout> {
+export async function layoutFlow(view: StatechartView, widthPx: number = PAGE_SIZE.width): Promise<StatechartLayout> {
   for (const style of FLOW_STYLES) {
     const layout = await layoutStatechartView(view, style)
     if (layout.width <= widthPx) return layout

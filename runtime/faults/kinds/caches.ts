@@ -5,7 +5,7 @@ import { UsageError } from '#actor-model/options/usage-error'
 import { kubeControllerManagerActor, type leadingProcessMachine } from '#client/leader-election/leader-elected-process'
 import type { AssignClients } from '#machines/control-plane/apiserver-load-balancer/load-balancer'
 import { newFailureStatus } from '#machines/control-plane/kube-apiserver/statuses'
-import type { WatchEvents, WatchFailed } from '#protocol/api'
+import type { WatchFailed } from '#protocol/api'
 import type { InformerCacheChanged } from '#protocol/cache'
 import { isInState } from '#protocol/states'
 import type { EventQueueItem } from '#runtime/actor-system/actor-system'
@@ -17,13 +17,12 @@ import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membersh
 import { LOAD_BALANCER_ADDRESS } from '#runtime/cluster-state/topology/topology'
 import { reportStaleController } from '../assumptions.ts'
 import {
-  afterLastFault,
   defineFault,
   type FaultContext,
   type FaultEffect,
   injectNested,
+  isWatchChange,
   nameSchema,
-  operate,
   type RandomChoices,
   tellActor,
 } from '../definition.ts'
@@ -50,31 +49,25 @@ const pickAddress = ({ pick }: RandomChoices, addresses: readonly Address[]) =>
   addresses.length === 0 ? undefined : { address: pick('reflector', addresses) }
 const pickReflector = (random: RandomChoices) => pickAddress(random, listReflectors(random.cluster))
 
+const isChangeFor = (address: Address, { kind, to, event }: EventQueueItem): boolean =>
+  to === address && ((kind === 'push' && isWatchChange(event)) || event.type === 'stream.ended')
+
+/** Holds the watches of an actor, and counts as injected once it keeps a change from that actor. */
 const holdWatches = (address: Address) =>
   ({
     target: `watches ${address}`,
+    isShownBy: (item) => isChangeFor(address, item),
     apply(cluster: ClusterHosts) {
       reportStaleController(cluster, address)
       cluster.system.operate({ op: 'hold', to: address })
     },
-    revert: afterLastFault(operate({ op: 'release', to: address })),
+    revert({ system }, remaining) {
+      if (remaining.length === 0) return void system.operate({ op: 'release', to: address })
+      // Only the other faults keep the held changes back from now on.
+      const holdsChange = system.internals.heldStreams.get(address)?.some((item) => isChangeFor(address, item))
+      if (holdsChange) for (const effect of remaining) effect.markInjected()
+    },
   }) satisfies FaultEffect
-
-/** Whether a message tells an actor of a changed object, or of the end of its watch. A bookmark tells of neither. */
-function isChangeFor(address: Address, { kind, to, event }: EventQueueItem): boolean {
-  const isBookmark = event.type === 'watch.events' && (event as WatchEvents).changes.length === 0
-  return to === address && ((kind === 'push' && !isBookmark) || event.type === 'stream.ended')
-}
-
-/**
- * Holds the watches of an actor, and counts as injected once a change is held. A generated fault counts at once: a search
- * cannot know which cache will change next, and a correct test must not turn inconclusive because of a bad guess.
- */
-function holdChanges(address: Address, { system, owner }: FaultContext) {
-  const holdsChange = system.internals.heldStreams.get(address)?.some((item) => isChangeFor(address, item))
-  const isShownBy = (item: EventQueueItem): boolean => isChangeFor(address, item)
-  return { ...holdWatches(address), ...(owner === 'script' && !holdsChange && { isShownBy }) }
-}
 
 export const listInformers = (cluster: ClusterHosts) =>
   listReflectors(cluster).flatMap((address) => {
@@ -124,6 +117,7 @@ function restartAgainst(context: FaultContext, name: string, apiserver: Address)
   const plans = listInstances(context.system, name).map((process) => planRestartAgainst(context, process, apiserver))
   const restarted = [...new Set(plans.map((plan) => plan.restarted))]
   const stopped = new Set(plans.flatMap((plan) => plan.stopped))
+  context.markInjected()
   inject({ kind: 'stale-cache', address: apiserver, duration: THAW_AFTER_RESTART_MS })
   for (const replica of stopped) inject({ kind: 'stop', process: replica, duration: THAW_AFTER_RESTART_MS })
   for (const process of restarted) inject({ kind: 'crash', process })
@@ -181,7 +175,7 @@ export const CACHE_FAULTS = {
       check({ address }, cluster) {
         for (const watcher of listWatchers(cluster, address)) requireActor(cluster, watcher)
       },
-      plan: ({ address }, context) => listWatchers(context, address).map((watcher) => holdChanges(watcher, context)),
+      plan: ({ address }, context) => listWatchers(context, address).map(holdWatches),
       pickRandom: pickReflector,
     },
   ),
@@ -197,8 +191,8 @@ export const CACHE_FAULTS = {
         const planned = listPlannedActors(cluster).filter(({ machine }) => machine === 'reflector')
         requireName('reflector', address, [...listReflectors(cluster), ...planned.map((actor) => actor.address)])
       },
-      plan({ address }, startContext) {
-        const hold = holdChanges(address, startContext)
+      plan({ address }) {
+        const hold = holdWatches(address)
         const revert: FaultEffect['revert'] = (context, remaining) => {
           const process = context.system.incarnation(address)?.process
           // The failure closes the watch, so the held events that follow it are dropped.

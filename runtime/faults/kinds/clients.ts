@@ -13,6 +13,7 @@ import {
   defineFault,
   type FaultContext,
   injectNested,
+  isNeverShown,
   nameSchema,
   REQUEST_FILTER_FIELDS,
   WATCH_FILTER_FIELDS,
@@ -68,6 +69,7 @@ function restartWithStaleLists(context: FaultContext, user: string, revision: nu
     if (times > 0) injectNested(context, { kind: 'stale-list', user, resource, revision, times, duration })
   }
   injectNested(context, { kind: 'hold-watch', user, resource: only, duration })
+  context.markInjected()
   crashClient(context.system, context.faultId, user)
 }
 
@@ -142,7 +144,7 @@ export const CLIENT_FAULTS = {
         const revert = (context: FaultContext): void => {
           if (context.hasExpired) restartWithStaleLists(context, user, revision, resource)
         }
-        return [{ target: `lists ${user}`, apply: () => undefined, revert }]
+        return [{ target: `lists ${user}`, isShownBy: isNeverShown, apply: () => undefined, revert }]
       },
     },
   ),

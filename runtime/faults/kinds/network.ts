@@ -10,8 +10,9 @@ import {
   PARTITION_FIELDS,
 } from '#actor-model/options/faults'
 import { UsageError } from '#actor-model/options/usage-error'
+import { areHostsConnected } from '#runtime/actor-system/faults/faults'
 import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membership'
-import { defineFault, type FaultEffect, operate, orInPods, toPreviousValue } from '../definition.ts'
+import { defineFault, type FaultEffect, isNeverShown, operate, orInPods, toPreviousValue } from '../definition.ts'
 import { requireHost } from '../targets.ts'
 import { isHost, POD_DELAY, POD_PARTITION, POD_RESET } from './pod-network.ts'
 
@@ -68,6 +69,7 @@ export const NETWORK_FAULTS = {
       plan: (fault, cluster) =>
         listPeers(fault, cluster.system.hosts).map((to) => ({
           target: `connections ${fault.from} ${to}`,
+          ...(!areHostsConnected(cluster.system.internals, fault.from, to) && { isShownBy: isNeverShown }),
           apply: operate({ op: 'reset', from: fault.from, to }),
         })),
       pickRandom: ({ host, peer }) => ({ from: host, to: peer }),

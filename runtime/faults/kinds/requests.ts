@@ -45,6 +45,7 @@ import {
   type FaultOwner,
   type Input,
   injectNested,
+  isWatchChange,
   type RandomChoices,
   REQUEST_FILTER_FIELDS,
   type RequestFilter,
@@ -180,6 +181,7 @@ export const REQUEST_FAULTS = {
     describe: (fault) => `hold ${describeRequests({ ...fault, verb: 'watch' })}`,
     interceptor: {
       ...WATCHES,
+      countsEvent: isWatchChange,
       onRequest: (_, exchange) => followResponses(exchange),
       onResponse(_, exchange, response) {
         if (isFailure(response) || isListed(response)) return true
@@ -205,6 +207,7 @@ export const REQUEST_FAULTS = {
     ],
     interceptor: {
       ...WATCHES,
+      countsEvent: isWatchChange,
       onRequest: (_, exchange) => followResponses(exchange),
       onResponse(_, { cluster, client, reportLoss }, response) {
         if (response.type !== 'watch.events' || isListed(response)) return true
@@ -251,6 +254,7 @@ export const REQUEST_FAULTS = {
       types: ['api.request'],
       includesOpenStreams: true,
       losesWithheldRequests: true,
+      countsEvent: isWatchChange,
       matches({ process }, { user }: ApiRequest) {
         const actor = findActorOfUser(user)
         return actor !== undefined && selectsInstance(process, actor)

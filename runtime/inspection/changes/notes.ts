@@ -29,6 +29,25 @@ export function listNoteCaptions(trace: ClusterTrace): Caption[] {
   return captions
 }
 
+/** At one step, a position without a change comes after all the changes. */
+function isAtOrBefore(first: Position, second: Position): boolean {
+  if (first.step !== second.step) return first.step < second.step
+  return (first.change ?? Infinity) <= (second.change ?? Infinity)
+}
+
+/**
+ * Counts the captions that a reader has reached at a position. They appear in their order, so a caption whose moment is
+ * not after that of the previous one appears together with it.
+ */
+export function countReachedCaptions(captions: readonly Caption[], position: Position): number {
+  const next = captions.findIndex((caption) => !isAtOrBefore(caption, position))
+  return next < 0 ? captions.length : next
+}
+
+/** Returns the index of the caption with which the one at `index` appears. That is usually `index` itself. */
+export const findLeadingCaption = (captions: readonly Caption[], index: number): number =>
+  captions.findIndex((caption) => countReachedCaptions(captions, caption) > index)
+
 /** Lists the notes as a diagram shows them. */
 export const listNotes = (trace: ClusterTrace) =>
   listNoteCaptions(trace).map(

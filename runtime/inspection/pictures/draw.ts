@@ -42,6 +42,11 @@ import { PLOT_TITLES, selectTimeline, type TimelineFilter } from './timeline-dia
 export interface DrawSequenceOptions<Slide = boolean | undefined> extends SequenceDiagramFilter, PageOptions<Slide> {
   /** The output format. Default `'svg'`. `'html'` needs the option `slide`. */
   readonly format?: 'svg' | 'mermaid' | 'json' | 'html' | undefined
+  /**
+   * The width of the diagram in pixels, at least 400. The diagram is wider only if its columns cannot be narrower.
+   * Default: what the labels need, up to 826, at which the text prints at 7 pt on 170 mm.
+   */
+  readonly width?: number | undefined
 }
 
 /** A slide is named after its scenario, or else after its view and its object. */
@@ -79,7 +84,8 @@ export function drawSequence<Slide extends boolean | undefined = undefined>(
   if (slide)
     return renderSlides(layoutSequenceSlides(diagram, getSlideTitle(trace, 'Sequence diagram', options)), options)
   if (format === 'json') return `${JSON.stringify(diagram, undefined, 2)}\n` as Drawing<Slide>
-  return (format === 'mermaid' ? renderSequenceMermaid(diagram) : renderSequenceSvg(diagram, options)) as Drawing<Slide>
+  if (format === 'mermaid') return renderSequenceMermaid(diagram) as Drawing<Slide>
+  return renderSequenceSvg(diagram, { theme: options.theme, widthPx: options.width }) as Drawing<Slide>
 }
 
 const hasTimeRange = ({ since, until }: RunFilter): boolean => since !== undefined || until !== undefined

@@ -71,6 +71,9 @@ function collectPowerChanges({ topologies }: ClusterTrace): Map<string, PowerCha
   return changesByHost
 }
 
+/** A Node outlives its host until a controller deletes it. That it turns NotReady meanwhile is no failure. */
+const REMOVED_HOST: LaneState = { label: 'Host removed', tone: 'ending' }
+
 /** Lists the nodes, and any other host that lost power. */
 export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
   const powerByHost = collectPowerChanges(trace)
@@ -85,11 +88,11 @@ export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
     const steps = [...(revisions ?? []), ...power].map(({ step }) => step).sort((a, b) => a - b)
     const describeAt = (step: number): LaneState | undefined => {
       const current = findAtStep(power, step)?.power
-      if (current === 'absent') return undefined
+      const revision = findAtStep(revisions ?? [], step)
+      const node = revision && (parseRevision(revision) as Node | undefined)
+      if (current === 'absent') return node && REMOVED_HOST
       const isUp = current !== 'off'
       if (revisions === undefined) return isUp ? { label: 'Up', tone: 'healthy' } : { label: 'Off', tone: 'failed' }
-      const revision = findAtStep(revisions, step)
-      const node = revision && (parseRevision(revision) as Node | undefined)
       return node && describeNode(node, isUp)
     }
     const segments = toSegments(

@@ -1,7 +1,7 @@
 /**
  * Recognizes the work that lies between two changes: scheduling, CRI calls, hooks, signals, failed probes and
- * reconciles, back-off, proxy rules, the delays of routes, skipped runs and warnings. Sequence diagrams show it.
- * Explanations do not, because it is a means and never a cause.
+ * reconciles, back-off, proxy rules, the delays of routes, the health checks of load balancers, skipped runs and
+ * warnings. Sequence diagrams show it. Chains of causes do not, because it is a means and never a cause.
  */
 
 import { deepEqual } from '#base/collections/equality'
@@ -9,6 +9,7 @@ import { formatDuration } from '#base/time/duration'
 import { describeAddDelay, describeRemoveDelay } from '#machines/addons/ingress/controller-messages'
 import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers'
 import type { RouteTargetInput, routeTargetMachine } from '#machines/addons/ingress/route-target'
+import type { CloudLoadBalancerContext } from '#machines/cloud/provider/load-balancer'
 import type { containerMachine } from '#machines/container/container'
 import type { NodeFitExplanation } from '#machines/control-plane/kube-scheduler/explain'
 import type { SchedulerContext } from '#machines/control-plane/kube-scheduler/scheduling-cycle'
@@ -24,11 +25,11 @@ import {
 import type { PodWorkerContext } from '#machines/node/kubelet/pod/worker'
 import type { podWorkerMachine } from '#machines/node/kubelet/pod-worker'
 import { getProbeSpec, type ProbeState } from '#machines/node/kubelet/probe/probe-state'
-import type { ApiResponse } from '#protocol/api'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { CriRequest } from '#protocol/cri'
 import type { ContainerKillerInput, ImagePullRequest, ProbeResultUpdate, ProbeWorkerInput } from '#protocol/kubelet'
-import type { core } from '#protocol/objects'
+import type { ApiObject, core } from '#protocol/objects'
 import { hasEntered } from '#protocol/states'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/observation/trace'
@@ -92,10 +93,14 @@ function listMachineActivities(
     }
     case 'route-target':
       return listTargetDelays(record, context as RouteTargetInput)
+    case 'cloud-load-balancer':
+      return before === undefined
+        ? []
+        : listHealthCheckResults(before.context as CloudLoadBalancerContext, context as CloudLoadBalancerContext)
     case 'netfilter':
       return before === undefined ? [] : listRuleChanges(before.context as NodeNetwork, context as NodeNetwork)
     default:
-      return listReconcileErrors(record)
+      return listReconcileErrors(record, before?.context)
   }
 }
 
@@ -148,15 +153,23 @@ const listEvents = ({ effects }: TraceRecord): RecordEventMessage[] =>
     'event' in effect && effect.event.type === 'event.record' ? (effect.event as RecordEventMessage) : [],
   )
 
+/** For example `update certificates/status shop`. */
+function formatRequest({ verb, resource, subresource, name, body }: ApiRequest): string {
+  const path = [resource.split('.')[0], subresource].filter(Boolean).join('/')
+  return [verb, path, name || (body as Partial<ApiObject> | undefined)?.metadata?.name].filter(Boolean).join(' ')
+}
+
 /** The error of a user's controller need not come from a request, so no change may show it. */
-function listReconcileErrors(record: TraceRecord): Activity[] {
+function listReconcileErrors(record: TraceRecord, before: unknown): Activity[] {
   const error = listEvents(record).find(({ reason }) => reason === 'ReconcileError')
   if (error === undefined) return []
   const { apiVersion = '', kind = '', namespace = '', name = '' } = error.involvedObject
   const reconciled = { group: apiVersion.split('/').at(-2) ?? '', kind, namespace, name }
   const code = record.event.type === 'api.response' ? (record.event as ApiResponse).code : 0
-  // Otherwise the error would seem to belong to the write in the row above.
-  const prefix = ROUTINE_ERROR_CODES.has(code) ? `a request that is not drawn got the response ${code}; ` : ''
+  const { progress } = (before ?? {}) as { readonly progress?: { readonly request?: ApiRequest } }
+  // Such a request has no row, so the error would seem to belong to the write in the row above.
+  const request = ROUTINE_ERROR_CODES.has(code) ? progress?.request : undefined
+  const prefix = request === undefined ? '' : `its request "${formatRequest(request)}" got the response ${code}; `
   const label = 'reconcile failed and is queued again'
   return [{ type: 'reconcile', key: '', reconciled, label, detail: prefix + error.message, isFailure: true }]
 }
@@ -204,9 +217,11 @@ function listFailedProbe(record: TraceRecord, context: ProbeWorkerInput & ProbeS
   const isReported = findSentEvent<ProbeResultUpdate>(record, 'probe.result') !== undefined
   const count = isReported ? failureThreshold : context.consecutiveResults
   if (count > failureThreshold) return []
-  const label = `${context.kind} probe failed (${count} of ${failureThreshold})`
+  // Each sync of a pod probes a container that is not ready, so these failures do not keep to the period.
+  const isStillUnready = context.kind === 'readiness' && !isReported && context.reportedResult === 'failure'
+  const label = `${context.kind} probe failed (${isStillUnready ? 'still not ready' : `${count} of ${failureThreshold}`})`
   const probe = { type: 'probe', key: getPodKey(context.pod), container: context.container.name } as const
-  return [{ ...probe, label, detail, isFailure: true, isBelowThreshold: count < failureThreshold }]
+  return [{ ...probe, label, detail, isFailure: true, isBelowThreshold: count < failureThreshold, isStillUnready }]
 }
 
 /** Lists the start and the end of a delay with which the controller of a route follows a pod. */
@@ -230,6 +245,36 @@ function listTargetDelays(
   const hasEndedDelay = removeAfterMs > 0 && type.startsWith('xstate.after.remove delay')
   return hasEndedDelay ? [{ ...activity, label: 'gets no more requests' }] : []
 }
+
+/** Lists the nodes that a cloud load balancer's health checks take out of its rotation, or into it. */
+function listHealthCheckResults(before: CloudLoadBalancerContext, after: CloudLoadBalancerContext): Activity[] {
+  if (before.targets === after.targets) return []
+  const { service, configuration } = after.spec
+  const { port, intervalMs, unhealthyThreshold, healthyThreshold } = configuration.healthCheck
+  const key = `services/${service.metadata?.namespace}/${service.metadata?.name}`
+  const describeChecks = (count: number, result: string): string =>
+    count === 1
+      ? `a health check of port ${port} ${result}`
+      : `${count} health checks of port ${port} ${result}, ${formatDuration(intervalMs)} apart`
+  const previousHealth = new Map(before.targets.map(({ name, health }) => [name, health]))
+  const isFirstRound = before.probeCount <= before.targets.length
+  const endsOutage = !isFirstRound && !hasHealthyTarget(before)
+  const note = configuration.failsOpen && !hasHealthyTarget(after) ? '; no node is healthy, so all get traffic' : ''
+  return after.targets.flatMap(({ name, health }): Activity[] => {
+    const previous = previousHealth.get(name) ?? 'initial'
+    const isRoutine = previous === 'initial' && health === 'healthy' && !endsOutage
+    if (health === previous || isRoutine) return []
+    const activity = { type: 'health-check', key, node: name, label: health } as const
+    // With the policy `Local`, it is normal that a new node without a pod fails its first check.
+    if (previous === 'initial')
+      return [{ ...activity, detail: describeChecks(1, health === 'healthy' ? 'passed' : 'failed') }]
+    if (health === 'healthy') return [{ ...activity, detail: describeChecks(healthyThreshold, 'passed') }]
+    return [{ ...activity, detail: describeChecks(unhealthyThreshold, 'failed') + note, isFailure: true }]
+  })
+}
+
+const hasHealthyTarget = ({ targets }: CloudLoadBalancerContext): boolean =>
+  targets.some(({ health }) => health === 'healthy')
 
 const usesTerminatingEndpoints = ({ cluster, local, localReadyIps }: ServicePortInfo): boolean =>
   localReadyIps.length === 0 && local.some(({ ip }) => cluster.some((endpoint) => endpoint.ip === ip))

@@ -23,6 +23,8 @@ import type { ObjectRecorder } from './object-recorder.ts'
 export interface ResolvedCause {
   readonly cause: number
   readonly reason?: string | undefined
+  readonly polledFor?: string | undefined
+  readonly polledMs?: number | undefined
 }
 
 type Declaration = CauseDeclaration<unknown>
@@ -117,7 +119,7 @@ export class CauseTracker {
     const source = fullDisk ?? this.findMessageSource(record) ?? this.followDelta(deltas[0], sent.cause)
     const carried = source === undefined ? sent : { cause: source }
     const declared = view && declarations.find(({ step }) => step !== undefined)?.step?.(view)
-    const resolved = declared && actor ? this.resolve(declared, actor, carried.cause) : carried
+    const resolved: ResolvedCause = declared && actor ? this.resolve(declared, actor, carried.cause) : carried
 
     this.delays.get(event)?.delete(to)
     this.causes.set(step, resolved.cause)
@@ -133,7 +135,12 @@ export class CauseTracker {
     return resolved
   }
 
-  private resolve(
+  private resolve(declared: Cause, actor: ActorCauses, fallback: number): ResolvedCause {
+    const { polledFor, polledMs } = declared
+    return { ...this.resolveSource(declared, actor, fallback), polledFor, polledMs }
+  }
+
+  private resolveSource(
     { queued, queuedAt, written, expired, silent, polled, reason }: Cause,
     actor: ActorCauses,
     fallback: number,
@@ -170,8 +177,9 @@ export class CauseTracker {
     effect: Effect,
     { actor, view, step }: { actor: ActorCauses; view: DeclaredStep<unknown> | undefined; step: number },
   ): void {
-    const correct = (to: Address, { cause, reason }: ResolvedCause): void => {
-      if (cause !== step || reason !== undefined) this.corrections.set(`${record.n} ${to}`, { cause, reason })
+    const correct = (to: Address, resolved: ResolvedCause): void => {
+      const isDefault = resolved.cause === step && (resolved.reason ?? resolved.polledFor) === undefined
+      if (!isDefault) this.corrections.set(`${record.n} ${to}`, resolved)
     }
     const faultId =
       effect.do === 'send' && effect.event.type === 'packet.reply' && getReplyFaultId(effect.event as PacketReply)

@@ -100,6 +100,7 @@ import { findSlowdownChange, toRequestDetails, toStepDetails } from './step-deta
 import { changesEtcdMembers, mayChangeCloud, readSystemTopology, readTopology } from './topology.ts'
 import { addOpenStreams, endsActor, getComponentName } from './traced-actors.ts'
 import { findTrafficResult } from './traffic-results.ts'
+import { WaitTracker } from './waits.ts'
 
 /** The part of a `Cluster` that a recorder reads. */
 export type RecordedCluster = ClusterHosts & { readonly assumptions: readonly SimulatorAssumption[] }
@@ -125,6 +126,9 @@ export function recordTrace(source: RecordedCluster | Simulation, run: () => voi
   }
 }
 
+/** Helm sends its requests at once, unless it has to wait. */
+const HELM_WAIT = "Helm's wait for a hook or a resource"
+
 interface RecorderOptions {
   /** Whether to record contexts, timers and events other than API requests. Default true. */
   readonly payloads?: boolean
@@ -140,6 +144,7 @@ export class TraceRecorder {
   private readonly cluster: RecordedCluster | undefined
   private readonly objects: ObjectRecorder | undefined
   private readonly causes: CauseTracker | undefined
+  private readonly waits: WaitTracker | undefined
   private readonly hasPayloads: boolean
   readonly redactor: SecretRedactor
   private readonly actors: TracedActor[] = []
@@ -193,6 +198,7 @@ export class TraceRecorder {
     this.redactor = redactor ?? getRedactor(cluster)
     this.objects = cluster && new ObjectRecorder(cluster)
     this.causes = this.objects && new CauseTracker(this.objects)
+    this.waits = cluster && new WaitTracker()
     this.programActors = new ProgramActorRecorder(system, this.redactor, {
       addStatechart: (statechart) => this.pending.statecharts.push(statechart),
       addActor: (...actor) => this.addTracedActor(...actor),
@@ -323,12 +329,15 @@ export class TraceRecorder {
     const isBackground = this.cluster && isBackgroundMessage(event)
     const details = this.hasPayloads ? toStepDetails(record, snapshots) : toRequestDetails(record)
     const reason = this.cluster && findStatedReason(record, after?.context)
+    const { wait, waitingSince } = this.waits?.findWait(record, snapshots, senderStep, cause) ?? {}
+    const polledFor = helmCommand?.isStart === false ? HELM_WAIT : resolved?.polledFor
     const step = this.addStep(
       {
         actor,
         sender,
         cause,
         reason: resolved?.reason,
+        wait: polledFor ?? wait,
         label: this.cluster ? formatMessageLabel(event) : formatEventType(event.type),
         states: after === undefined ? [] : listStates(after.value),
         transitions: transitions.flatMap((transition) => this.transitionIds.get(machine)?.get(transition) ?? []),
@@ -344,6 +353,8 @@ export class TraceRecorder {
         ...findSlowdownChange(record),
         ...(machine === 'network-client' && findRequestChange(snapshots)),
         ...(reason && { reason }),
+        ...(waitingSince !== undefined && { waitingSince }),
+        ...(resolved?.polledMs !== undefined && { polledMs: resolved.polledMs }),
         ...(from === OPERATOR_ADDRESS && { client: OPERATOR_CONTROLLER }),
         ...(helmCommand && { client: 'helm' }),
         ...((from === FAULT_CLIENT || from === RACING_CLIENT) && { client: 'a fault' }),
@@ -424,7 +435,8 @@ export class TraceRecorder {
     this.catchUp()
     const cause = this.causes.addInterception(interception, this.stepCount, senderStep)
     const label = `${outcome} by a fault: ${formatMessageLabel(item.event)}`
-    const step = this.addStep({ cause, label, isBackground: isBackgroundMessage(request) === true })
+    const wait = this.waits?.findSenderWait(senderStep, cause)
+    const step = this.addStep({ cause, label, wait, isBackground: isBackgroundMessage(request) === true })
     this.addAction({ ...action, step })
   }
 
@@ -663,20 +675,22 @@ export class TraceRecorder {
    */
   private addStep(step: Partial<TraceStep>, details: TraceStepDetails = {}): number {
     const { atMs = this.system.now, actor = -1, sender = -1, cause = -1, reason, requestOutcome, messageKind } = step
-    const { label = '', states = [], transitions = [], isRequest = false, isBackground = false } = step
-    const key = `${label}\n${states}\n${transitions}\n${isRequest}\n${isBackground}\n${reason}\n${requestOutcome}\n${messageKind}`
+    const { label = '', states = [], transitions = [], isRequest = false, isBackground = false, wait } = step
+    const key = `${label}\n${states}\n${transitions}\n${isRequest}\n${isBackground}\n${reason}\n${requestOutcome}\n${messageKind}\n${wait}`
     let templateId = this.templateIds.get(key)
     if (templateId === undefined) {
       templateId = this.templateIds.size
       this.templateIds.set(key, templateId)
       const optional = {
         ...(reason && { reason }),
+        ...(wait && { wait }),
         ...(requestOutcome && { requestOutcome }),
         ...(messageKind && { messageKind }),
       }
       this.pending.templates.push({ label, states, transitions, isRequest, isBackground, ...optional })
     }
     this.recordFaultPeriods(this.stepCount)
+    this.waits?.addStep(atMs, cause)
     this.pending.steps.push([atMs, actor, sender, cause < 0 ? 0 : this.stepCount - cause, templateId])
     this.pending.details.push(JSON.stringify(details))
     return this.backgroundSteps.push(isBackground) - 1

@@ -33,7 +33,7 @@ export function redactChunk(chunk: TraceChunk, redactor: SecretRedactor): TraceC
     markers: chunk.markers.map(redactMarker),
     faults: redactFields(chunk.faults, 'period'),
     topologies: redactFields(chunk.topologies, 'autoscaler'),
-    templates: redactFields(chunk.templates, 'label', 'reason'),
+    templates: redactFields(chunk.templates, 'label', 'reason', 'wait'),
     actions: redactFields(chunk.actions, 'label', 'detail'),
     activities: redactFields(chunk.activities, 'label', 'detail', 'endpointIps'),
     containers: redactFields(chunk.containers, 'destinations'),

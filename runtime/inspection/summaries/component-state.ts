@@ -8,12 +8,14 @@
 
 import { groupBy, groupToMap } from '#actor-model/base/collections'
 import { type ComponentPart, findComponentOfActor, isPlumbing } from '#machines/components'
+import type { StatesAroundChange } from '#runtime/diagrams/statechart/latest-pass'
 import { listInitialStatePaths, type Statechart } from '#runtime/diagrams/statechart/model'
 import { memoizeByTrace } from '../trace/memoize.ts'
 import { nameState } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStep } from '../trace/trace.ts'
+import { findLatestActorChange } from './actor-changes.ts'
 import { getComponentStatus, getLeadership, hasFinished, isCutOff, listUnreachableHosts } from './component-status.ts'
-import { getBoxAddress, getProgram } from './processes.ts'
+import { getBoxAddress, getProgram, skipOpeningSteps } from './processes.ts'
 
 /** Bounds the cost of a seek. An etcd member takes thousands of steps without changing its role. */
 const MAX_RECENT_STEPS = 200
@@ -39,6 +41,24 @@ export function listVisitedStates(trace: ClusterTrace, actor: number, step: numb
   return listStatesOfSteps(statechart, listRecentSteps(trace, actor, step).toReversed())
 }
 
+/** Returns the states around an actor's latest change up to `step`, or undefined if it has made none. */
+export function findStatesAroundChange(
+  trace: ClusterTrace,
+  actor: number,
+  step: number,
+): StatesAroundChange | undefined {
+  const latest = findLatestActorChange(trace, actor, step)
+  if (latest === undefined) return undefined
+  const { machine = '', steps = [] } = trace.actors[latest.actor] ?? {}
+  const start = findLastAtMost(steps, latest.step, Number) + 1
+  const later = steps.slice(start, start + MAX_RECENT_STEPS).flatMap((id) => (id <= step && trace.steps[id]) || [])
+  return {
+    atMs: trace.getTimeMs(latest.step),
+    before: listVisitedStates(trace, latest.actor, latest.step),
+    after: listStatesOfSteps(trace.statecharts.get(machine), later),
+  }
+}
+
 /** Lists the paths of the innermost states that an actor's steps lead through, also transient ones. */
 export function listStatesOfSteps(statechart: Statechart | undefined, steps: readonly TraceStep[]): string[] {
   if (statechart === undefined) return []
@@ -56,18 +76,23 @@ export function listStatesOfSteps(statechart: Statechart | undefined, steps: rea
 }
 
 /**
- * Returns the actor that has worked last, even if it has ended since, or -1 if none has started. Heartbeats count only
- * if there is no other work.
+ * Returns the actor that has worked last, even if it has ended since, or -1 if none has started. Work is a change, or
+ * the start of an actor that still runs. Other steps, such as resyncs, count only without work, and heartbeats last.
  */
 export function findLastWorker(trace: ClusterTrace, actors: readonly number[], step: number): number {
-  const isWork = (id: number) => id <= step && !trace.steps[id]?.isBackground
-  let latest = { actor: -1, step: -1 }
+  const isForeground = (id: number) => id <= step && !trace.steps[id]?.isBackground
+  let latest = { actor: -1, worked: -1, moved: -1 }
   for (const actor of actors) {
-    const { steps = [], firstStep = Infinity } = trace.actors[actor] ?? {}
+    const { steps = [], firstStep = Infinity, stoppedAt = Infinity } = trace.actors[actor] ?? {}
     if (firstStep > step) continue
     const servesHeartbeat = trace.steps[firstStep]?.isBackground
-    const worked = servesHeartbeat ? -1 : (steps.findLast(isWork) ?? -1)
-    if (worked >= latest.step) latest = { actor, step: worked }
+    const isNew = firstStep > skipOpeningSteps(trace, 0) && step < stoppedAt
+    const started = isNew ? firstStep : -1
+    const changed = findLatestActorChange(trace, actor, step)?.change.decisionStep ?? -1
+    const worked = servesHeartbeat ? -1 : Math.max(started, changed)
+    if (worked < latest.worked) continue
+    const moved = servesHeartbeat ? -1 : (steps.findLast(isForeground) ?? -1)
+    if (worked > latest.worked || moved >= latest.moved) latest = { actor, worked, moved }
   }
   return latest.actor
 }
@@ -144,7 +169,7 @@ export function getPartState(
   const hasWorkers = workers.some(isRunning)
   const running = (hasWorkers ? workers : own).filter(isRunning)
   // The part is shown by an actor from the first of these lists that is not empty.
-  const candidates = [failing, workers.filter(isRunning), workers, running].find((ids) => ids.length > 0) ?? own
+  const candidates = [failing, workers].find((ids) => ids.length > 0) ?? own
   const actor = findLastWorker(trace, candidates, step)
 
   if (running.length === 0) {

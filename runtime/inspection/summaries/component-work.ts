@@ -8,6 +8,7 @@ import { type Component, findComponentOfActor, isPlumbing } from '#machines/comp
 import { listChanges } from '../changes/changes.ts'
 import { hasMainFlow } from '../trace/state-names.ts'
 import type { ClusterTrace } from '../trace/trace.ts'
+import { findLatestActorChange, findRootCause } from './actor-changes.ts'
 import { findLastWorker, getPartState, getProcessState, type ProcessState } from './component-state.ts'
 import { getBoxAddress } from './processes.ts'
 
@@ -50,16 +51,34 @@ function listWorkMachines(trace: ClusterTrace, { main, parts }: Component): stri
 }
 
 function findWorker(trace: ClusterTrace, component: Component, process: ProcessState, step: number): number {
-  if (component.main !== undefined) return getPartState(trace, process, component.main, step).actor
+  if (component.main === undefined) return findControllerWorker(trace, component, process, step)
+  const { actor, isTroubled } = getPartState(trace, process, component.main, step)
+  // A runtime also pulls images, and no container shows a pull that is under way or has failed.
+  const pulls = process.actors.get('image-pull') ?? []
+  return isTroubled || pulls.length === 0 ? actor : findLastWorker(trace, [actor, ...pulls], step)
+}
+
+function findControllerWorker(trace: ClusterTrace, component: Component, process: ProcessState, step: number): number {
   const workers = new Set(listWorkMachines(trace, component).flatMap((machine) => process.actors.get(machine) ?? []))
   // Some controllers wake up every few seconds and find nothing to do, so only a change counts as work.
   const getDecider = (decisionStep: number) => trace.steps[decisionStep]?.actor ?? -1
   const latest = listChanges(trace).findLast(
     ({ decisionStep, isBackground }) => decisionStep <= step && !isBackground && workers.has(getDecider(decisionStep)),
   )
-  if (latest !== undefined) return getDecider(latest.decisionStep)
-  const [first = ''] = listWorkMachines(trace, component)
-  return findLastWorker(trace, process.actors.get(first) ?? [], step)
+  if (latest === undefined) {
+    const [first = ''] = listWorkMachines(trace, component)
+    return findLastWorker(trace, process.actors.get(first) ?? [], step)
+  }
+  // If that write only reports progress, the writer's chart shows an earlier change. Unrelated work may have followed it.
+  const writer = getDecider(latest.decisionStep)
+  const shown = findLatestActorChange(trace, writer, step)?.change
+  if (shown === undefined || shown === latest) return writer
+  const isUnrelatedAndLater = (worker: number): boolean => {
+    const change = findLatestActorChange(trace, worker, step)?.change
+    if (change === undefined || change.decisionStep <= shown.decisionStep) return false
+    return findRootCause(trace, change) !== findRootCause(trace, shown)
+  }
+  return findLastWorker(trace, [writer, ...[...workers].filter(isUnrelatedAndLater)], step)
 }
 
 /** `COMPONENTS` does not describe the add-ons, the cloud or a user's controller, so their actors tell what they do. */

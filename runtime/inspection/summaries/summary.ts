@@ -53,18 +53,26 @@ function explainConflict(trace: ClusterTrace, conflict: readonly ConflictingOper
   return { question: 'Which operations conflict?', lines, faults: listFaultsAt(trace, Infinity) }
 }
 
-/** Explains the failure at its step, and the latest change at any other. Returns undefined if no cause is known. */
-export function explainRun(trace: ClusterTrace, step: number): Explanation | undefined {
+/**
+ * Explains the failure at its step, and the latest change at any other. Returns undefined if no cause is known.
+ *
+ * @param preferred The id of a change, to choose among several at the step.
+ */
+export function explainRun(trace: ClusterTrace, step: number, preferred?: number): Explanation | undefined {
   const failure = trace.markers.find((marker) => marker.kind === 'failure' && marker.step === step)
   if (failure?.verdict?.conflict !== undefined) return explainConflict(trace, failure.verdict.conflict)
   const check = failure?.verdict?.check
-  if (check === undefined) return explainUnlessRoot(trace, findLatestChange(trace, step), step)
+  if (check === undefined) return explainUnlessRoot(trace, findLatestChange(trace, step, preferred), step)
   const explanation = explainFailedCheck(trace, check)
   return explanation && { ...explanation, faults: listFaultsAt(trace, step) }
 }
 
-const findLatestChange = (trace: ClusterTrace, step: number): Change | undefined =>
-  listChanges(trace).findLast((change) => change.step <= step && !change.isBackground)
+/** etcd applies several writes in one step. This returns the change with the id `preferred` if it is one of them. */
+export function findLatestChange(trace: ClusterTrace, step: number, preferred = -1): Change | undefined {
+  const changes = listChanges(trace)
+  if (changes[preferred]?.step === step) return changes[preferred]
+  return changes.findLast((change) => change.step <= step && !change.isBackground)
+}
 
 /** Returns undefined for a command or fault without a cause, because the answer would only repeat the question. */
 function explainUnlessRoot(trace: ClusterTrace, change: Change | undefined, step: number): Explanation | undefined {

@@ -211,6 +211,8 @@ export interface TraceStep {
   readonly label: string
   /** Why it happened at this time, such as `no heartbeat for 50s`, if its machine declares that. */
   readonly reason?: string | undefined
+  /** What the step has waited for since its cause, such as `the image pull`. Absent in a simulation without Kubernetes. */
+  readonly wait?: string | undefined
   /** The paths of the actor's active states after the step. */
   readonly states: readonly string[]
   /** The ids of the statechart transitions that were taken. */
@@ -248,6 +250,10 @@ export interface TraceStepDetails {
   readonly timers?: readonly (readonly [key: string, dueMs?: number])[]
   /** Why the actor sent a write, if neither the write nor its causes show that. */
   readonly reason?: string
+  /** @internal The step that first set the timer that has fired, if its cause has only set it again for the same time. */
+  readonly waitingSince?: number
+  /** @internal For how long a loop has polled for the step's `wait`, which replaces the waits of its causes in that time. */
+  readonly polledMs?: number
   /** The name of a sender outside the simulation, if it is known without a User-Agent. */
   readonly client?: string
   /** Set when the last failed connection of a container changes; null once it has succeeded. */
@@ -440,7 +446,7 @@ export interface TracedCloudCall {
   readonly objectKey?: string | undefined
 }
 
-/** Work between two changes, which only sequence diagrams show. */
+/** Work between two changes. Sequence diagrams show it, but it is the cause of no change. */
 export interface TracedActivity
   extends Pick<TracedAction, 'step' | 'key' | 'podUid' | 'container' | 'label' | 'detail' | 'isFailure'> {
   readonly type:
@@ -452,6 +458,7 @@ export interface TracedActivity
     | 'back-off'
     | 'rules'
     | 'target'
+    | 'health-check'
     | 'reconcile'
     | 'skip'
     | 'warning'
@@ -461,8 +468,12 @@ export interface TracedActivity
   readonly reconciled?: Readonly<Record<'group' | 'kind' | 'namespace' | 'name', string>>
   /** The call that the kubelet made to the container runtime. */
   readonly call?: 'RunPodSandbox' | 'PullImage'
+  /** The node whose health a load balancer has checked. */
+  readonly node?: string
   /** Whether a probe has failed fewer times in a row than its `failureThreshold`. */
   readonly isBelowThreshold?: boolean
+  /** @internal Whether a readiness probe has failed for a container that was not ready anyway. */
+  readonly isStillUnready?: boolean
   /** The addresses to which the new rules of a Service lead. Absent if its rules are removed. */
   readonly endpointIps?: readonly string[]
 }

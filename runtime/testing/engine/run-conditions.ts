@@ -281,11 +281,12 @@ export class RunConditions {
         hasActiveAlways: this.hasActiveAlways,
         hasUnmetSometimes: this.conditions.some(({ kind, wasTrue }) => kind === 'sometimes' && !wasTrue),
       })
+    let freshness: StatusFreshness | undefined
     if (isNeeded()) {
       cluster.clock.catchUp()
-      const freshness = awaitStabilityWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
-      this.warnOfStaleStatuses(freshness)
+      freshness = awaitStabilityWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
     }
+    this.warnOfStaleStatuses(freshness)
     this.pending.complete()
     this.settledAtMs = cluster.now
   }
@@ -355,16 +356,17 @@ export class RunConditions {
     return eventually
   }
 
-  /** Warns of each active `always` that has read a status which the control plane could not update. */
-  private warnOfStaleStatuses(freshness: StatusFreshness): void {
-    for (const condition of this.activeAlways) {
-      const problem = condition.findStaleness(freshness)
+  /** Warns of each `always` that has rested on a stale status, or ends on one that the control plane cannot update. */
+  private warnOfStaleStatuses(freshness: StatusFreshness | undefined): void {
+    const active = new Set(this.activeAlways)
+    for (const condition of this.conditions.filter(({ kind }) => kind === 'always')) {
+      const problem = freshness && active.has(condition) ? condition.findStaleness(freshness) : condition.staleStatus
       if (problem === undefined) continue
       this.run.warn(
         condition.createWarning('stale-status', {
           finding: `read a status that nothing was updating: ${problem}`,
           why: 'An object keeps its last status meanwhile, so a workload can look healthy although it is down.',
-          fix: 'end the fault before the test ends, or check requests from traffic(…) in place of a status.',
+          fix: 'end the fault earlier, or check the pods or requests from traffic(…) in place of a status.',
         }),
       )
     }

@@ -303,12 +303,14 @@ export class TestRun {
     const { cluster, options, conditions, diagnostics, names, generatedFaults } = this
     const hits = countFaultsOnUserCode(cluster)
     const machines = listMachineRuns(names.clusters)
+    const unfiredFaults = generatedFaults.listUnfiredPositions()
     const result = createRunResult({
       ...diagnostics.toResult(),
       seed: cluster.system.seed,
       ...(options.warnings && { warningLevels: options.warnings }),
       conditions: conditions.count,
       faults: generatedFaults.listFaultsForReplay(),
+      ...(unfiredFaults.length > 0 && { unfiredFaults }),
       ...(hits !== undefined && { hits }),
       ...(machines.length > 0 && { machines }),
       hasTestedFault: generatedFaults.hasTestedCondition,

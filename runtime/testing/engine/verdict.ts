@@ -238,8 +238,10 @@ export interface RunResult {
   readonly conditions: number
   /** The other sorts of check, such as `waits` and `assertions`. */
   readonly checks: readonly string[]
-  /** The generated faults that fired. Together with the seed, they reproduce the run. */
+  /** The generated faults that have acted. Together with the seed, they reproduce the run. */
   readonly faults: readonly Fault[]
+  /** The positions of the `faults` that have met nothing, and are listed only because they may change the run's timing. */
+  readonly unfiredFaults?: readonly number[]
   /** How many of the `faults` hit the user's code. Absent if there is no such code. */
   readonly hits?: number
   /** Absent if the run has spawned no machine. @internal */
@@ -388,6 +390,10 @@ export function addWarnings<V extends Verdict>(
   return { ...verdict, ...decideStatus(failures, verdict.inconclusive), failures, warnings }
 }
 
+/** Lists the generated faults of a run that have taken effect. */
+export const selectFiredFaults = ({ faults, unfiredFaults }: RunResult): RunResult['faults'] =>
+  faults.filter((_, i) => !unfiredFaults?.includes(i))
+
 const warnOfUnreachedSometimes = (diagnostic: Diagnostic): Warning =>
   createWarning({
     ...diagnostic,
@@ -436,7 +442,7 @@ function measureCoverage(results: readonly RunResult[], hasFailed: boolean): Cov
     runs: results.filter(({ realCluster }) => realCluster?.version !== null).length,
     conditions: results.reduce((most, { conditions }) => Math.max(most, conditions), 0),
     checks: [...new Set(results.flatMap(({ checks }) => checks))],
-    faults: results.reduce((sum, { faults }) => sum + faults.length, 0),
+    faults: results.reduce((sum, result) => sum + selectFiredFaults(result).length, 0),
     ...(hits.length > 0 && { hits: hits.reduce((sum, count) => sum + count) }),
     heldUntilMs: shortest?.endMs ?? null,
     pending: shortest?.pending ?? [],

@@ -11,7 +11,13 @@ import { uniqueBy } from '#actor-model/base/collections'
 import { listSpawnedActors } from '#runtime/actor-system/handles/spawned'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { type Fault, getTimerTrigger } from '#runtime/faults/kinds'
-import { createWarning, type PointCoverage, type RunResult, type Warning } from '../engine/verdict.ts'
+import {
+  createWarning,
+  type PointCoverage,
+  type RunResult,
+  selectFiredFaults,
+  type Warning,
+} from '../engine/verdict.ts'
 import { type FaultSite, listSites } from './systematic/fault-points.ts'
 import { WriteObserver } from './systematic/writes.ts'
 
@@ -95,7 +101,7 @@ export function orderPoints(sites: readonly FaultSite[], selection: string | rea
 /** @param results The runs of the points. */
 export function countPoints(results: readonly RunResult[], total: number): PointCoverage {
   const judged = results.filter(({ skipReason }) => skipReason === undefined)
-  const tried = judged.filter(({ faults }) => faults.length > 0).length
+  const tried = judged.filter((result) => selectFiredFaults(result).length > 0).length
   const skipped = results.length - judged.length
   return { tried, unfired: judged.length - tried, ...(skipped > 0 && { skipped }), total }
 }

@@ -4,14 +4,14 @@
  */
 
 import { toMilliseconds } from '#actor-model/options/duration'
-import type { Coverage, RandomFaultCoverage, RunResult } from '../engine/verdict.ts'
+import { type Coverage, type RandomFaultCoverage, type RunResult, selectFiredFaults } from '../engine/verdict.ts'
 
 export const ONE_AT_A_TIME_NOTE =
   'Random faults: they came one at a time, however short `every` is. To test two at once, such as the loss of a quorum, inject them in your test.'
 
 /** Returns the field `randomFaults` for the runs with random faults, or nothing if none has fired. */
 export function measureRandomFaults(results: readonly RunResult[], everyMs: number): Pick<Coverage, 'randomFaults'> {
-  const faults = results.flatMap((result) => result.faults)
+  const faults = results.flatMap(selectFiredFaults)
   return sumRandomFaults(faults.map(({ duration = 0 }) => ({ count: 1, totalMs: toMilliseconds(duration), everyMs })))
 }
 

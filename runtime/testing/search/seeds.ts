@@ -36,7 +36,13 @@ import type { FaultGenerator } from '../engine/faults/generated-faults.ts'
 import type { FinishedRun } from '../engine/run.ts'
 import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.ts'
 import { type Task, toTaskFunction } from '../engine/task.ts'
-import { type Coverage, createWarning, toInconclusiveReason, type WarningInput } from '../engine/verdict.ts'
+import {
+  type Coverage,
+  createWarning,
+  selectFiredFaults,
+  toInconclusiveReason,
+  type WarningInput,
+} from '../engine/verdict.ts'
 import { executeScenario, type RunScenarioOptions, type Scenario, scenarioSchema } from '../scenario/scenario.ts'
 import {
   countPoints,
@@ -263,14 +269,14 @@ function listRandomKinds(cluster: Cluster, selection: CheckScenarioOptions['faul
 /** Returns why the faults of a search have tested nothing, if that is so. */
 function findCoverageGap(results: readonly PlanResult[], kinds: readonly string[]): WarningInput | undefined {
   if (results.some((each) => each.result.hasTestedFault || hasFailed(each))) return undefined
-  if (results.some(({ result }) => result.faults.length > 0)) return NO_FAULT_TESTED
+  if (results.some(({ result }) => selectFiredFaults(result).length > 0)) return NO_FAULT_TESTED
   return kinds.every((kind) => kind === 'pods') ? NO_POD_FAULT_FIRED : NO_FAULT_FIRED
 }
 
 /** Whether a search has passed with faults at its points, but without any random fault. */
 function hasTriedOnlyPoints(results: readonly PlanResult[]): boolean {
   const hasFired = (part: SearchJob['part']): boolean =>
-    selectPart(results, part).some(({ result }) => result.faults.length > 0)
+    selectPart(results, part).some(({ result }) => selectFiredFaults(result).length > 0)
   return hasFired('points') && !hasFired('random') && !results.some(hasFailed)
 }
 

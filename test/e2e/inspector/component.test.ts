@@ -21,9 +21,8 @@ import {
   openPage,
   poll,
   readSubject,
-  waitUntilRendered,
 } from './pages.ts'
-import { listClippedTexts, readInSight } from './screen.ts'
+import { listClippedTexts, listInSight, measureClippedChart, readInSight } from './screen.ts'
 
 const SMALL_WINDOW = { viewport: { width: 1_280, height: 720 } }
 const directory = createTempDirectory()
@@ -59,7 +58,7 @@ async function openComponent(page: Page, address: string): Promise<void> {
   expect(await measureSmallestText(page), address).toBeGreaterThanOrEqual(12)
 }
 
-test('one click on a component shows its main flow, its active state and what can end that', async (context) => {
+test('one click on a component shows its whole main flow, its active state and what can end that', async (context) => {
   const page = await openPage(context, getUrl(), SMALL_WINDOW)
   for (const [address, step, active, exits] of [
     ['kubelet/node-1', 'Prepare sandbox', 'Watch', /can end when pod should terminate/],
@@ -75,6 +74,7 @@ test('one click on a component shows its main flow, its active state and what ca
     await expectText(page.locator('.canvas[aria-busy=false]')).toContain(step)
     await poll(() => readInSight(page, '.canvas .active')).toMatch(active)
     expect(await readInSight(page, '.state-exits p'), address).toMatch(exits)
+    expect(await measureClippedChart(page), address).toBe(0)
   }
 })
 
@@ -84,17 +84,13 @@ test("a container's heading has its name and its pod, and not its ID", async (co
   await expectText(page.locator('.subject h3')).toMatch(/^\w+ in web-A\d: /)
 })
 
-test('a flow that loses some height keeps its last box, and in any case its active state', async (context) => {
-  const page = await openPage(context, getUrl(), SMALL_WINDOW)
+test('a flow keeps its active state in sight in a window that is too low for all of it', async (context) => {
+  const page = await openPage(context, getUrl(), { viewport: { width: 1_280, height: 480 } })
   await page.locator('[data-place="kubelet/node-1"]').click()
   await expectText(page.locator('.canvas[aria-busy=false]')).toContain('Start container')
-  const limitHeight = (px: number) => page.evaluate(`document.querySelector('.canvas').style.maxHeight = '${px}px'`)
-  await limitHeight(200)
+  expect(await measureClippedChart(page)).toBeGreaterThan(0)
   await poll(() => readInSight(page, '.canvas .active')).toContain('Watch')
-  // A longer explanation takes this much, which is less than the margins and the dot at the start.
-  await limitHeight((await page.evaluate<number>(`document.querySelector('.canvas').scrollHeight`)) - 35)
-  await waitUntilRendered(page)
-  expect(await readInSight(page, '.canvas [data-state]')).toMatch(/Admit.*Start container/s)
+  expect(await readInSight(page, '.why h3')).toContain('Why')
 })
 
 test('zones are not clipped, commands have real names, and an ingress pod shows its work', async (context) => {
@@ -147,6 +143,8 @@ test('the picture of each component shows its parts, and a box opens its actor',
     await openComponent(page, address)
     await expectText(getBox(page, machine).first()).toMatch(text)
     expect(await page.locator('.troubled, .has-problem').count(), address).toBe(0)
+    const steps = '.canvas [data-state]'
+    await poll(() => listInSight(page, steps)).toHaveLength(await page.locator(steps).count())
   }
   await getBox(page, 'deployment-controller').click()
   await poll(() => readSubject(page)).toMatch(/^deployment-controller\/cp-\d\/default\/web$/)
@@ -248,4 +246,14 @@ test('a chart opens in a form whose text has at least 12 px, and only Fit makes 
   await poll(() => listMapDefects(page)).toEqual([])
   await click(page, 'Fit')
   await poll(() => measureSmallestText(page)).toBeLessThan(12)
+})
+
+test('below the pass that started a container, Why asks about the pod, and shows its last line', async (context) => {
+  const page = await openPage(context, getUrl(), SMALL_WINDOW)
+  await page.locator('[data-place="kubelet/node-1"]').click()
+  await poll(() => readInSight(page, '.flow-legend')).toMatch(/^Orange arrows led to its latest change, at [\d.]+s\.$/)
+  await expectText(page.locator('.why h3')).toMatch(/^Why is Pod default\/web-A\d ready/)
+  await page.setViewportSize({ width: 1_280, height: 660 })
+  await page.getByText('Show the whole explanation').waitFor()
+  await poll(() => readInSight(page, '.why .row')).toContain('Ready=True')
 })

@@ -13,6 +13,7 @@ import {
   closeBrowser,
   expectText,
   getRegion,
+  listMapDefects,
   openPage,
   poll,
   readStep,
@@ -20,6 +21,7 @@ import {
   waitUntilRendered,
 } from './pages.ts'
 import {
+  countSequenceRows,
   LAPTOP,
   listBoxes,
   listClippedTexts,
@@ -27,6 +29,7 @@ import {
   listOverflowing,
   listSmallTexts,
   listStruckLabels,
+  measureClippedChart,
   readInSight,
 } from './screen.ts'
 
@@ -63,7 +66,7 @@ test('the demo opens with its pods, its components and a statechart in sight, an
   await poll(() => listOverflowing(page)).toEqual([])
 })
 
-test('the explanation takes room from the chart, and one click shows the rest of it', async (context) => {
+test('the explanation has the room below the chart, and one click shows the rest of it', async (context) => {
   const page = await open(context, demo)
   const rows = '.why > .scroll:not(.fault-facts) > .row'
   const all = await page.locator(rows).allTextContents()
@@ -109,6 +112,42 @@ test('the sequence fits its pane, with the current row in sight', async (context
   }
   await getRegion(page, 'Steps').getByText('is marked NotReady').click()
   await poll(() => readInSight(page, '.sequence .taken text')).toContain('Ready=Unknown')
+})
+
+const MAINTENANCE = `import { scenario } from 'kube-orrery'
+export default scenario('maintenance', { nodes: 3, cloud: 'aws' }, ({ kubectl, waitForReady, traffic, faults, always, run }) => {
+  kubectl('create deployment web --image=nginx --replicas=2')
+  kubectl('expose deployment web --port=80 --type=LoadBalancer')
+  waitForReady({ stableFor: 0 })
+  traffic('http://web', { perSecond: 1 })
+  for (const node of ['node-1', 'node-2']) kubectl('drain ' + node + ' --ignore-daemonsets')
+  run('10s')
+  always('two are available', (c) => c.deployment('web').availableReplicas >= 2)
+  kubectl('create deployment large --image=nginx')
+  kubectl('set resources deployment/large --requests=cpu=64')
+  faults.powerOff('node-3')
+  run('2m')
+})
+`
+
+test('a failure fits a small laptop: its pods beside a badge, its main flows, and eight rows of its sequence', async (context) => {
+  const page = await open(context, await createReport(runCommand(), 'maintenance.ts', MAINTENANCE))
+  for (const viewport of [{ width: 1_440, height: 900 }, SMALL_LAPTOP]) {
+    await page.setViewportSize(viewport)
+    await poll(() => readInSight(page, '.host .failure-badge')).toMatch(/\d+ failed/)
+    await poll(() => listMapDefects(page)).toEqual([])
+    for (const place of ['kube-scheduler', 'kube-controller-manager', 'kubelet', 'pods/default/web']) {
+      await page.locator(`[data-place^="${place}"]`).first().click()
+      await poll(() => measureClippedChart(page)).toBe(0)
+    }
+  }
+  await click(page, 'Sequence')
+  await page.getByLabel('Object', { exact: true }).selectOption('')
+  for (let i = 0; i < 15; i++) {
+    await waitUntilRendered(page)
+    expect(await countSequenceRows(page)).toBeGreaterThanOrEqual(8)
+    await click(page, 'Previous message')
+  }
 })
 
 test('no arrow of the Map passes through a label', async (context) => {

@@ -96,5 +96,7 @@ export const listMapDefects = (page: Page) =>
     const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom
     const covered = all('.app-box').filter((element) =>
       all('.app-box').some((other) => other !== element && overlap(box(element), box(other))))
-    ;[...tooSmall, ...covered, ...detached, ...overflowing, ...tooTall, ...badCharts].map((element) => element.outerHTML.slice(0, 80))
+    const underBadge = all('.pod, .chip, .host-name, .app-box > :not(.failure-badge)').filter((element) =>
+      all('.failure-badge').some((badge) => overlap(box(element), box(badge))))
+    ;[...tooSmall, ...covered, ...underBadge, ...detached, ...overflowing, ...tooTall, ...badCharts].map((element) => element.outerHTML.slice(0, 80))
   }`)

@@ -52,3 +52,20 @@ export const listStruckLabels = (page: Page) =>
     ;[...document.querySelectorAll('.hosts *')].filter((element) => !element.closest('.absent'))
       .flatMap((element) => [...element.childNodes]).filter((node) => node.data?.trim() && isStruck(node)).map(({ data }) => data)
   }`)
+
+/** Waits for the chart, and returns by how many pixels it is wider or higher than its panel. */
+export async function measureClippedChart(page: Page): Promise<number> {
+  const canvas = page.locator('.canvas[aria-busy=false]:has(svg)')
+  return canvas.evaluate((panel) =>
+    Math.max(panel.scrollWidth - panel.clientWidth, panel.scrollHeight - panel.clientHeight),
+  )
+}
+
+/** Counts the rows of the sequence that are wholly in sight below the headings, apart from waits. */
+export const countSequenceRows = (page: Page) =>
+  page.evaluate<number>(`{
+    const top = document.querySelector('.sequence .lanes').getBoundingClientRect().bottom
+    const { bottom } = document.querySelector('.sequence').getBoundingClientRect()
+    ;[...document.querySelectorAll('.sequence [data-step]')].map((row) => row.getBoundingClientRect())
+      .filter((row) => row.top >= top - 1 && row.bottom <= bottom + 1).length
+  }`)

@@ -132,6 +132,40 @@ test('the gallery shows the statecharts, and pages fit a phone', async (context)
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(375)
 })
 
+const LAPTOP = { viewport: { width: 1_280, height: 720 } }
+/** The browser of the tests hides its scroll bar, which is this wide on Linux and Windows. */
+const ADD_SCROLL_BAR = `document.documentElement.style.paddingRight = '15px'`
+
+test('no code block of a guide or a recipe scrolls sideways on a laptop', async (context) => {
+  const page = await openSite(context, '', LAPTOP)
+  const files = listDocPages('.').filter((file) => /^docs\/(guides\/|recipes\/|lessons|cheat-sheet)/.test(file))
+  expect(files).toContain('docs/guides/scenarios.md')
+  for (const file of files) {
+    await page.goto(getUrl(file.replace('README', 'index').replace(/md$/, 'html')))
+    await page.evaluate(ADD_SCROLL_BAR)
+    const scrolling = await page.evaluate(`[...document.querySelectorAll('html, .vp-doc pre')]
+      .filter((block) => block.scrollWidth > block.clientWidth).map((block) => block.textContent.slice(0, 60))`)
+    expect.soft(scrolling, file).toEqual([])
+  }
+}, 120_000)
+
+test('no picture of a lesson is shrunk on a laptop', async (context) => {
+  const page = await openSite(context, 'docs/lessons.html', LAPTOP)
+  await page.evaluate(ADD_SCROLL_BAR)
+  const pictures = await page.evaluate<{ name: string; scale: number }[]>(`[...document.querySelectorAll('.vp-doc img')]
+    .map((image) => ({ name: image.alt, scale: image.width / image.naturalWidth }))`)
+  expect(pictures).toHaveLength(await page.locator('.vp-doc h2').count())
+  expect(pictures.filter(({ scale }) => scale !== 1)).toEqual([])
+})
+
+test('the gallery opens on the main components', async (context) => {
+  const page = await openSite(context, 'docs/reference/statecharts/', LAPTOP)
+  const headings = await page.evaluate<string[]>(`[...document.querySelectorAll('.vp-doc h2')].map(({ id }) => id)`)
+  expect(headings.slice(0, 6).join(' ')).toBe(
+    'kube-apiserver etcd kube-scheduler kube-controller-manager kubelet kube-proxy',
+  )
+})
+
 test('the playground marks the lines of errors, and runs edited manifests', async (context) => {
   const page = await openSite(context, 'playground.html')
   const apply = async (manifest: string) => {

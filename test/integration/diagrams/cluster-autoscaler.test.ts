@@ -57,7 +57,12 @@ test("a timeline has the pool's size, and shows a scale-down as no failure", () 
   expect(listSizes(trace)).toEqual([1, 2, 1])
   const { sections, marks } = selectTimeline(trace)
   const node = sections.flatMap(({ lanes }) => lanes).find(({ label }) => label === 'node-2')
-  expect(node?.segments.at(-1)?.label).toBe('Cordoned')
+  expect(node?.segments.slice(-2).map(({ label, tone }) => `${label}: ${tone}`)).toEqual([
+    'Cordoned: ending',
+    'Host removed: ending',
+  ])
+  const deletion = trace.objects.get('nodes//node-2')?.at(-1) ?? expect.unreachable()
+  expect(node?.segments.at(-1)?.endMs).toBe(trace.getTimeMs(deletion.step))
   expect(marks.map(({ kind }) => kind)).not.toContain('fault')
 })
 

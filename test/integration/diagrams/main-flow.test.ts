@@ -13,7 +13,7 @@ import { isReachable } from '#runtime/diagrams/statechart/view'
 import { readSvgSize } from '#runtime/diagrams/svg'
 import { CONTROL_LOOP } from '#runtime/inspection/pictures/component-boxes'
 import { drawStatechart } from '#runtime/public-api/diagrams'
-import { findSlideDefects } from '#test/support/slide-geometry'
+import { findSlideDefects, getPrintedTextPt } from '#test/support/slide-geometry'
 import { findGeometryDefects } from './geometry.ts'
 
 const machines = [...builtInMachines, ...GENERIC_MACHINES.map(createGenericMachine)]
@@ -21,7 +21,7 @@ const machinesWithFlow = machines.filter(({ root }) => root.meta?.slide?.states 
 const deployment = getComponentMachine('deployment')
 
 test('the binding cycle has a main flow', () => {
-  expect(machinesWithFlow).toContain(findBuiltInMachine('binding-cycle', false).machine)
+  expect(machinesWithFlow).toContain(findBuiltInMachine('binding-cycle').machine)
 })
 
 test.each(machinesWithFlow)('the main flow of $id is a legible projection of its machine', async (machine) => {
@@ -30,14 +30,17 @@ test.each(machinesWithFlow)('the main flow of $id is a legible projection of its
   expect(flow.nodes.filter(({ id, state }) => state && !isReachable(flow.edges, 'initial:', id))).toEqual([])
   expect(() => createMainFlowView({ ...statechart, transitions: [] })).toThrow('no transitions join these steps')
 
-  const defects = findGeometryDefects(await layoutFlow(flow))
+  const layout = await layoutFlow(flow)
+  expect(getPrintedTextPt(renderStatechartSvg(layout))).toBeGreaterThanOrEqual(7)
+  const defects = findGeometryDefects(layout)
   // A flow usually starts on the left.
   expect(defects.filter((defect) => !defect.endsWith('start at the top'))).toEqual([])
   expect((await drawStatechart(machine, { slide: true })).map(findSlideDefects)).toEqual([[]])
 })
 
-test.each(machinesWithFlow)('the main flow of $id fits into Details on a screen of 1,366 × 768', async (machine) => {
-  const panel = { width: 524, height: 487 }
+test.each(machinesWithFlow)('the main flow of $id fits into Details on a screen of 1,280 × 720', async (machine) => {
+  // This height leaves Why its question and a few lines.
+  const panel = { width: 491, height: 400 }
   const layout = await layoutChartForm(describeStatechart(machine), '', 'flow', panel, [])
   const { width, height } = readSvgSize(renderStatechartSvg(layout))
   expect(Math.min(panel.width / width, panel.height / height)).toBeGreaterThanOrEqual(MIN_LEGIBLE_SCALE)
@@ -77,6 +80,13 @@ test("a built-in controller draws its work, also after provide, but a user's nam
   expect(await drawStatechart(controller, { overlay: { activeStates: 'running' } })).toContain('waitingForCaches')
   const namesake = createMachine({ id: controller.id, initial: 'mine', states: { mine: {} } })
   expect(await drawStatechart(namesake, { format: 'dot' })).toContain('mine')
+})
+
+test('with the option statechart, every built-in machine is drawn itself, by name and as a value', async () => {
+  for (const { id } of builtInMachines)
+    expect(JSON.parse(await drawStatechart(id, { statechart: true, format: 'json' })).id).toBe(id)
+  const controller = getComponentMachine('job-controller')
+  expect(await drawStatechart(controller, { statechart: true, format: 'dot' })).toMatch(/^digraph "job-controller"/)
 })
 
 test.each([

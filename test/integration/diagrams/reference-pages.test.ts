@@ -4,10 +4,25 @@ import { renderStatechartReference } from '#cli/output/statechart-pages'
 import { layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import { listChildStates, type Statechart } from '#runtime/diagrams/statechart/model'
+import { getPrintedTextPt } from '#test/support/slide-geometry'
 import { isUpdating, RUN_UPDATE } from '#test/support/update'
 import { findGeometryDefects } from './geometry.ts'
 
 const FOLDER = 'docs/reference/statecharts'
+/** No style fits these views on a page. A main flow or a component must never be listed here. */
+const TOO_WIDE_FOR_A_PAGE = [
+  'api-request.handling.committing',
+  'api-request.handling.validating',
+  'api-request',
+  'container.running',
+  'deployment.finishing',
+  'deployment',
+  'etcd.serving.role.follower',
+  'etcd',
+  'garbage-attempt.working',
+  'pod-worker.syncing',
+  'scheduler',
+]
 const views = new Map<Statechart, StatechartLayout[]>()
 let files: Map<string, string>
 
@@ -22,6 +37,11 @@ beforeAll(async () => {
 test('no view of a built-in machine has a geometry defect', () => {
   expect(views.size).toBeGreaterThan(100)
   expect([...views.values()].flat().flatMap(findGeometryDefects)).toEqual([])
+})
+
+test('every main flow and component prints at 7 pt on 170 mm, as do all statecharts but the most crowded', () => {
+  const small = [...files].filter(([name, svg]) => name.endsWith('.svg') && getPrintedTextPt(svg) < 7)
+  expect(small.map(([name]) => name).sort()).toEqual(TOO_WIDE_FOR_A_PAGE.map((view) => `${view}.svg`))
 })
 
 test('the geometry check detects misplaced states and small text', () => {

@@ -3,10 +3,12 @@ import { expect, test } from 'vitest'
 import type { SequenceDiagram, SequenceMessage } from '#runtime/diagrams/sequence'
 import { placeCursor } from '#runtime/diagrams/sequence/cursor'
 import { renderSequenceMermaid } from '#runtime/diagrams/sequence/render-mermaid'
+import { renderSequencePane } from '#runtime/diagrams/sequence/render-pane'
 import { renderSequenceSvg } from '#runtime/diagrams/sequence/render-svg'
 import { layoutSequenceSlides } from '#runtime/diagrams/sequence/slide-layout'
 import { renderSlides } from '#runtime/diagrams/steps'
-import { findSlideDefects, findTextDefects, listShapes } from '#test/support/slide-geometry'
+import { measureText } from '#runtime/diagrams/text'
+import { findSlideDefects, findTextDefects, getPrintedTextPt, listShapes } from '#test/support/slide-geometry'
 
 function createRow(step: number, label: string, fields?: Partial<SequenceMessage>): SequenceMessage {
   return { step, atMs: 5_000 + step * 100, from: 'api', to: 'api', label, ...fields }
@@ -52,14 +54,23 @@ test('Mermaid has the numbers, groups, caption and key, and escapes its own synt
 `)
 })
 
-test('an SVG has the only command as its title, each number on its sender, and the lanes twice', () => {
+test('an SVG has the only command as its title, each number on its sender, and the lanes once', () => {
   const shapes = listShapes(renderSequenceSvg(diagram))
   const find = (text: string) => shapes.filter((shape) => shape.text === text)
   const getCentre = (text: string) => find(text).map(({ x, width }) => Math.round(x + width / 2))[0]
   expect(find('apply')[0]?.y).toBeLessThan(Number(find('control plane')[0]?.y))
   expect(['1', '2', '4'].map(getCentre)).toEqual(['client', 'api', 'api'].map(getCentre))
-  expect(find('kubelet')).toHaveLength(2)
+  expect(find('kubelet')).toHaveLength(1)
   expect(find('0.4s')).toHaveLength(1)
+})
+
+test('the brackets of overlapping repetitions stand side by side', () => {
+  const steps = [1, 2, 3, 4].map((number) => createRow(number, 'step', { number }))
+  const fold = (first: number, last: number) => createRow(9, 'again', { kind: 'fold', repeats: [first, last] })
+  const svg = renderSequenceSvg({ ...diagram, messages: [...steps, fold(2, 3), fold(1, 3), fold(1, 3), fold(4, 4)] })
+  const [outer, inner, separate, ...others] = [...svg.matchAll(/"line fold" d="M([\d.]+)/g)].map(([, x]) => Number(x))
+  expect(inner).toBeGreaterThan(Number(outer) + 4)
+  expect([separate, others]).toEqual([outer, []])
 })
 
 test('only whole short names are coloured', () => {
@@ -81,6 +92,22 @@ test.each([
   expect(renderSlides<true>(layoutSequenceSlides(crowded, 'Title'), {}).flatMap(findSlideDefects)).toEqual([])
 })
 
+test.each([4, 9, 10, 14, 24])('%i lanes and a long reason for a wait fit a page', (count) => {
+  const titles = ['kube-apiserver', 'horizontal-pod-autoscaler-controller', 'kubelet/node-1', 'cloud-api']
+  const lanes = Array.from({ length: count }, (_, i) => `lane${i}`)
+  const laneTitles = Object.fromEntries(lanes.map((lane, i) => [lane, titles[i % titles.length] ?? '']))
+  const label = 'update the load balancer of Service default/web'
+  const wait = '1m30s later: the time for which the pod tolerates a node that is unreachable'
+  const messages = [
+    ...lanes.map((from, i) => createRow(i, label, { from, to: lanes[i + 1] ?? from, number: i + 1 })),
+    createRow(50, wait, { kind: 'wait' }),
+  ]
+  const svg = renderSequenceSvg({ lanes, laneTitles, messages, omitted: 0 })
+  expect(getPrintedTextPt(svg)).toBeGreaterThanOrEqual(7)
+  expect(findTextDefects(svg)).toEqual([])
+  expect(listShapes(svg).find(({ text }) => text === wait)?.width).toBe(measureText(wait, 'name'))
+})
+
 test.each([
   ['in a row for several messages', 3, { current: 1, isOpen: false, previousStep: 0, nextStep: 4 }],
   ['before a fold', 49, { current: 4, isOpen: false, previousStep: 2, nextStep: 50 }],
@@ -92,4 +119,15 @@ test.each([
   const isOpen = folded.every((row) => rows.includes(row))
   expect({ current: currentRow?.step, isOpen, ...neighbours }).toEqual(expected)
   expect(rows).toContain(currentRow)
+})
+
+test('a low pane keeps at least three words of a detail that it cuts, or else none', () => {
+  const sublabel = 'w1 w2 w3 w4 w5 w6 w7 w8 w9 w10 w11 w12 w13 w14 w15 w16 w17 w18 w19 w20'
+  const keptCounts = Array.from({ length: 30 }, (_, length) => {
+    const messages = [createRow(1, `take ${'a '.repeat(length)}out`, { number: 1, sublabel })]
+    const svg = renderSequencePane({ ...diagram, messages }, { width: 500, height: 400 })
+    return new Set(svg.replaceAll(/<title>.*?<\/title>|<[^>]*>/gs, ' ').match(/\bw\d+/g)).size
+  })
+  expect(keptCounts).toEqual(expect.arrayContaining([0, 3]))
+  expect(keptCounts.filter((count) => count === 1 || count === 2)).toEqual([])
 })

@@ -19,8 +19,8 @@ test.each(['svg', 'mermaid', 'dot', 'plantuml'] as const)(
   '%s shows guards, delays, invocations and history',
   async (format) => {
     const styled = await drawStatechart(playerMachine, { format })
-    // An SVG has an element for the event and one for the guard, each in its own style.
-    const diagram = styled.replaceAll(/<\/text> <text[^>]*>/g, ' ')
+    // An SVG has an element for the event and one for the guard, each in its own style, and one for each line.
+    const diagram = styled.replaceAll(/<\/text> ?<text[^>]*>/g, ' ')
     for (const text of [
       'sleep [true]',
       'hasDisc and not isLocked',

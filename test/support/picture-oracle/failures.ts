@@ -39,10 +39,20 @@ function findCloudError(trace: ClusterTrace, step: number): number | undefined {
   return delivery >= 0 && Object(trace.getDetails(delivery).event).type === 'cloud.error' ? delivery : undefined
 }
 
+/** Whether a readiness probe has failed for a container that was not ready, and has passed within 30 seconds. */
+function isStartingUp(trace: ClusterTrace, { step, key, isStillUnready }: ClusterTrace['activities'][number]): boolean {
+  if (!isStillUnready) return false
+  const pass = trace.actions.find(
+    (each) => each.step > step && each.key === key && each.label === 'readiness probe passed',
+  )
+  return pass !== undefined && trace.getTimeMs(pass.step) - trace.getTimeMs(step) <= 30_000
+}
+
 export function listFailures(trace: ClusterTrace): Failure[] {
   const failures: Failure[] = []
   // A probe has failed only when it reaches its `failureThreshold`.
-  const tolerated = new Set(trace.activities.filter((each) => each.isBelowThreshold).map(({ step }) => step))
+  const probes = trace.activities.filter((each) => each.isBelowThreshold || isStartingUp(trace, each))
+  const tolerated = new Set(probes.map(({ step }) => step))
   for (const { step, key, type, label, detail, isFailure } of [...trace.actions, ...trace.activities]) {
     // Counts and delays differ between repetitions, but an exit code tells one failure from another.
     const kind = type === 'exit' ? label : label.replaceAll(/\d+/g, 'N')

@@ -12,6 +12,7 @@ import { listFailures } from './failures.ts'
 import type { PictureRule } from './types.ts'
 
 const API_SERVER = 'kube-apiserver'
+const LOAD_BALANCER = 'cloud-load-balancer'
 
 export const checkSequenceRows: PictureRule = () => (trace) =>
   findWrongRows(trace, selectSequence(trace, { limit: Infinity }))
@@ -29,6 +30,8 @@ export function findWrongRows(trace: ClusterTrace, diagram: SequenceDiagram): st
     ...checkWatches(trace, messages, diagram),
     ...checkOrder(trace, rows),
     ...checkFailures(trace, rows, diagram.messages),
+    ...checkHealthChecks(trace, messages),
+    ...checkWaits(diagram.messages),
   ]
 }
 
@@ -67,6 +70,7 @@ function collectTrueEnds(trace: ClusterTrace): Map<number, Ends[]> {
     const component = getActor(trace, step, type === 'rules' ? 'sender' : 'actor')?.component ?? ''
     // Only SIGKILL is a failure, and the runtime sends that by itself.
     if (type === 'signal' && isFailure) add(step, ['container', 'container'])
+    else if (type === 'health-check') add(step, [LOAD_BALANCER, LOAD_BALANCER])
     else add(step, ...(NODE_ENDS[type] ?? [[component, component]]))
   }
   for (const { step } of trace.trafficResults) add(step, ['client', 'client'])
@@ -169,5 +173,44 @@ function* checkFailures(trace: ClusterTrace, rows: readonly SequenceMessage[], c
     checked.add(failure)
     if (!drawn.has(id)) yield `${failure} at step ${step} has no row`
     else if (!shownKinds.has(kind)) yield `${failure} at step ${step} is folded before it has been shown`
+  }
+}
+
+/** Lists each change in the health of a load balancer's node, as the cloud's console would show it. */
+function listHealthChanges({ topologies }: ClusterTrace) {
+  return topologies.flatMap(({ step, loadBalancers = [] }, i) =>
+    loadBalancers.flatMap(({ service, nodes }) => {
+      const earlier = topologies[i - 1]?.loadBalancers?.find((each) => each.service === service)?.nodes
+      const changes = Object.entries(nodes).map(([node, after]) => ({ step, node, before: earlier?.[node], after }))
+      return changes.filter(({ before, after }) => before !== undefined && before !== after)
+    }),
+  )
+}
+
+/** A node that is taken out or back in has a row that says so, and a load balancer has no other rows. */
+function* checkHealthChecks(trace: ClusterTrace, all: readonly SequenceMessage[]) {
+  const rows = all.filter(({ from }) => from === LOAD_BALANCER)
+  const changes = listHealthChanges(trace)
+  const tells = (row: SequenceMessage, { step, node, after }: (typeof changes)[number]): boolean => {
+    const isNamed = row.label.split(/[ ,]/).includes(node) || row.label.includes(' more')
+    return listRowSteps(row).includes(step) && isNamed && row.label.endsWith(after === 'healthy' ? ' in' : ' out')
+  }
+  for (const change of changes)
+    if (change.before !== 'initial' && !rows.some((row) => tells(row, change)))
+      yield `no row says that ${change.node} becomes ${change.after} at step ${change.step}`
+  for (const row of rows)
+    if (!changes.some((change) => tells(row, change))) yield `${describeRow(row)} is no change of a node's health`
+}
+
+/** Each wait has a reason without the name of an event, unless the test has ended it, or nothing was awaited. */
+function* checkWaits(rows: readonly SequenceMessage[]) {
+  for (const [index, row] of rows.entries()) {
+    if (row.kind !== 'wait' && row.kind !== 'skip') continue
+    const isEndedByTest = ['command', 'fault', 'recovery', 'note'].includes(rows[index + 1]?.kind ?? '')
+    const [, reason] = row.label.split(' later: ')
+    // A client only observes the cluster, and the last heartbeat of a series is drawn only because none follows.
+    const isAwaited = rows[index + 1]?.from !== 'client' && !rows[index + 1]?.isLastOfRoutine
+    if (reason === undefined && !isEndedByTest && isAwaited) yield `${describeRow(row)} has no reason`
+    if (/[a-z]\.[a-z]/.test(reason ?? '')) yield `${describeRow(row)} names an event`
   }
 }

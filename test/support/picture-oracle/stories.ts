@@ -1,7 +1,7 @@
 /** Ordinary things that users do. Each story gets a cluster with two nodes and a metrics server. */
 import type { Story } from './types.ts'
 
-const makeWorkload = (name: string, container = {}, spec = {}, pod = {}, kind = 'Deployment') => ({
+export const makeWorkload = (name: string, container = {}, spec = {}, pod = {}, kind = 'Deployment') => ({
   apiVersion: 'apps/v1',
   kind,
   metadata: { name },
@@ -15,9 +15,9 @@ const makeWorkload = (name: string, container = {}, spec = {}, pod = {}, kind = 
   },
 })
 
-const runScript = (script: string) => ({ image: 'busybox', command: ['sh', '-c', script] })
+export const runScript = (script: string) => ({ image: 'busybox', command: ['sh', '-c', script] })
 
-const makeJob = (name: string, script: string, spec: object) => ({
+export const makeJob = (name: string, script: string, spec: object) => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: { name },
@@ -28,7 +28,7 @@ const makeJob = (name: string, script: string, spec: object) => ({
 })
 
 /** Returns a story of steps. A step is an object to apply, a duration to wait, or the arguments of kubectl. */
-function play(...steps: readonly (string | object)[]): Story {
+export function play(...steps: readonly (string | object)[]): Story {
   return (cluster) => {
     for (const step of steps) {
       if (typeof step !== 'string') cluster.apply(JSON.stringify(step))

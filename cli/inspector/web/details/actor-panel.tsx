@@ -17,7 +17,12 @@ import {
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import { shortenGeneratedNames } from '#runtime/inspection/pictures/rows/names'
 import { formatTimerName, shortenAddress, toProgramMachineId } from '#runtime/inspection/recording/labels'
-import { findServedRequest, listActiveStates, listVisitedStates } from '#runtime/inspection/summaries/component-state'
+import {
+  findServedRequest,
+  findStatesAroundChange,
+  listActiveStates,
+  listVisitedStates,
+} from '#runtime/inspection/summaries/component-state'
 import { formatStatus, getComponentStatus, hasFinished } from '#runtime/inspection/summaries/component-status'
 import { findPodContainer } from '#runtime/inspection/summaries/containers'
 import { getActorState } from '#runtime/inspection/trace/actor-state'
@@ -147,6 +152,7 @@ export function ActorPanel({ address, failure, tab, machineCoverage, ...props }:
           failure && `This shows the moment at which its sync failed, at ${formatSimulatedTime(trace.getTimeMs(step))}.`
         }
         visitedStates={failure?.visitedStates ?? listVisitedStates(trace, id, step)}
+        latestChange={failure ? undefined : findStatesAroundChange(trace, id, step)}
       />
     )
   return (

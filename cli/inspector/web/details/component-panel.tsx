@@ -8,11 +8,11 @@ import {
   layoutComponentFlow,
   renderComponentSvg,
 } from '#runtime/diagrams/component'
-import { MIN_LEGIBLE_SCALE } from '#runtime/diagrams/statechart/fit'
+import { layoutFlowToFit, MIN_LEGIBLE_SCALE } from '#runtime/diagrams/statechart/fit'
 import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
-import { shorten } from '#runtime/diagrams/statechart/view'
+import { type StatechartView, shorten } from '#runtime/diagrams/statechart/view'
 import {
   CONTROL_LOOP,
   CONTROL_LOOP_BOX,
@@ -22,6 +22,7 @@ import {
 import { shortenAddress } from '#runtime/inspection/recording/labels'
 import {
   findServedRequest,
+  findStatesAroundChange,
   getPartState,
   getProcessState,
   listActiveStates,
@@ -36,6 +37,15 @@ const MAX_NAMED_HOSTS = 5
 const SCROLLBAR_PX = 18
 /** A wider panel enlarges the picture instead of stretching its boxes. */
 const MAX_WIDTH_PX = 1_240
+/** The room that the picture needs for its margins, and for the heading above its flow. */
+const FLOW_FRAME = { width: 28, height: 160 }
+
+/** The other parts of the picture may need scrolling, but its flow does not. */
+async function layoutVisibleFlow(view: StatechartView, widthPx: number, heightPx: number): Promise<StatechartLayout> {
+  const room = { width: widthPx - FLOW_FRAME.width, height: heightPx - FLOW_FRAME.height }
+  const layout = await layoutComponentFlow(view, widthPx)
+  return layout.height <= room.height ? layout : layoutFlowToFit(view, room)
+}
 
 type PictureProps = PanelProps & { readonly component: Component; readonly process: ProcessState }
 
@@ -60,7 +70,14 @@ function createMainBox(props: PictureProps, part: ComponentPart, flow: Statechar
   if (actor === undefined || statechart === undefined) return { ...box, flow }
   const hasEnded = step >= actor.stoppedAt
   const activeStates = hasEnded && box.isTroubled ? [] : listActiveStates(trace, box.actor, step)
-  const pass = markLatestPass(flow, statechart, listVisitedStates(trace, box.actor, step), activeStates)
+  const visitedStates = listVisitedStates(trace, box.actor, step)
+  const pass = markLatestPass(
+    flow,
+    statechart,
+    visitedStates,
+    activeStates,
+    findStatesAroundChange(trace, box.actor, step),
+  )
 
   let shown = shortenAddress(actor.address)
   const request = findServedRequest(trace, box.actor)
@@ -68,7 +85,9 @@ function createMainBox(props: PictureProps, part: ComponentPart, flow: Statechar
   if (hasEnded) shown += `, which ended at ${formatSimulatedTime(trace.getTimeMs(actor.stoppedAt))}`
   return {
     ...box,
-    status: [box.status, part.count !== 'one' && `Shown: ${shown}`, pass.remark].filter(Boolean).join(' · '),
+    status: [box.status, part.count !== 'one' && `Shown: ${shown}`, pass.remark, pass.legend]
+      .filter(Boolean)
+      .join(' · '),
     isStatusLit: pass.isOutside,
     flow: pass.layout,
     overlay: pass.overlay,
@@ -100,11 +119,13 @@ export function ComponentPanel({
 
   const zoom = useZoom(address)
   const [widthPx, setWidthPx] = useState(0)
+  const [heightPx, setHeightPx] = useState(0)
   useLayoutEffect(() => {
     const canvas = zoom.canvas.current as HTMLElement
-    return observeSize(canvas, () =>
-      setWidthPx(Math.min(MAX_WIDTH_PX, (canvas.offsetWidth - SCROLLBAR_PX) / MIN_LEGIBLE_SCALE)),
-    )
+    return observeSize(canvas, () => {
+      setWidthPx(Math.min(MAX_WIDTH_PX, (canvas.offsetWidth - SCROLLBAR_PX) / MIN_LEGIBLE_SCALE))
+      setHeightPx(canvas.offsetHeight)
+    })
   }, [])
 
   const statechart = trace.statecharts.get(component.main?.machine ?? '')
@@ -115,9 +136,10 @@ export function ComponentPanel({
   const [flow, setFlow] = useState<StatechartLayout>()
   useEffect(() => {
     let isCurrent = true
-    if (view && widthPx > 0) void layoutComponentFlow(view, widthPx).then((layout) => isCurrent && setFlow(layout))
+    if (view && widthPx > 0)
+      void layoutVisibleFlow(view, widthPx, heightPx).then((layout) => isCurrent && setFlow(layout))
     return () => void (isCurrent = false)
-  }, [view, widthPx])
+  }, [view, widthPx, heightPx])
 
   const isPending = widthPx === 0 || (view !== undefined && flow === undefined)
   const svg = isPending ? '' : renderComponentSvg(createPicture({ ...props, component, process }, flow), { widthPx })

@@ -14,7 +14,7 @@ import {
   isDrawnByLevel,
   layoutChartForm,
 } from '#runtime/diagrams/statechart/fit'
-import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
+import { markLatestPass, type StatesAroundChange } from '#runtime/diagrams/statechart/latest-pass'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import {
   formatTransitionLabel,
@@ -58,6 +58,8 @@ const RESIZE_DELAY_MS = 150
 
 /** The height of the bars above a chart. */
 const BARS_HEIGHT_PX = 69
+/** The usual height of the lines around a main flow: the component's status, the legend, and what can end the state. */
+const FLOW_LINES_HEIGHT_PX = 69
 
 /** Returns the size for which a chart is laid out. A canvas is only as high as its chart, which leaves the rest to Why. */
 function useRoom(canvas: RefObject<HTMLElement | null>): Size | undefined {
@@ -124,8 +126,9 @@ function useChart(
       const form = wanted ?? (await getOrCompute(forms, place, () => chooseChartForm(statechart, focus, panel)))
       const labelled = form === 'outline' ? taken : []
       const revealed = form === 'full' ? marked : []
+      const room = form === 'flow' ? { ...panel, height: panel.height - FLOW_LINES_HEIGHT_PX } : panel
       const layout = await getOrCompute(layouts, `${place} ${form} ${labelled} ${revealed}`, () =>
-        layoutChartForm(statechart, focus, form, panel, labelled, revealed),
+        layoutChartForm(statechart, focus, form, room, labelled, revealed),
       )
       if (isCurrent) setResult({ statechart, key, form, layout })
     }
@@ -140,6 +143,7 @@ interface RenderedChart {
   readonly svg: string
   /** Only the main flow of an actor has a remark. */
   readonly remark?: string
+  readonly legend?: string
   /** Whether the remark is lit, because no step is. */
   readonly isOutside?: boolean
   readonly lastStep?: string | undefined
@@ -150,12 +154,13 @@ function renderChart({ form, layout }: Chart, props: StatechartViewProps): Rende
   const { statechart, overlay, visitedStates = [] } = props
   if (form !== 'flow') return { svg: renderStatechartSvg(layout, { overlay, linkTo: () => '#' }) }
   if (overlay === undefined) return { svg: renderStatechartSvg(layout) }
-  const pass = markLatestPass(layout, statechart, visitedStates, listActivePaths(overlay))
+  const pass = markLatestPass(layout, statechart, visitedStates, listActivePaths(overlay), props.latestChange)
   return {
     svg: renderStatechartSvg(pass.layout, { overlay: pass.overlay }),
     lastStep: pass.lastStep,
     followedStates: pass.followedStates,
     remark: pass.remark,
+    legend: pass.legend,
     isOutside: pass.isOutside,
   }
 }
@@ -183,6 +188,8 @@ interface StatechartViewProps extends Pick<PanelProps, 'selection' | 'select'> {
   readonly showsExits?: boolean
   /** The actor's recent states, oldest first, from which a main flow shows the latest pass. */
   readonly visitedStates?: readonly string[]
+  /** While the actor rests, a main flow shows the pass of this change instead. */
+  readonly latestChange?: StatesAroundChange | undefined
   /** Default: the main flow, or else the full chart if it is legible without scrolling, or else the outline. */
   readonly opensAs?: ChartForm
   /** The ids of the transitions whose arrows can be clicked. */
@@ -251,6 +258,7 @@ export function StatechartView(props: StatechartViewProps) {
       {showTable && <TransitionTable statechart={statechart} focus={focus} />}
       <ChartCanvas
         label="Statechart"
+        isFlow={chart?.form === 'flow' && !showTable}
         svg={drawn?.svg ?? ''}
         isPending={isPending}
         zoom={zoom}
@@ -258,6 +266,7 @@ export function StatechartView(props: StatechartViewProps) {
         onDrawn={() => markEnabledArrows(canvas.current, chart?.form === 'flow' ? [] : props.enabledTransitions)}
       />
       {/* These lines come and go, so they are below the chart, which then does not move. */}
+      {showsFlow && drawn?.legend && <p class="flow-legend">{drawn.legend}</p>}
       {showsFlow && remark !== '' && <p class={drawn?.isOutside ? 'flow-remark lit' : 'flow-remark'}>{remark}</p>}
       {props.showsExits && (
         <StateExits

@@ -1,4 +1,7 @@
-/** Shows why the selected object or actor is in its state, with an expandable list of the underlying messages. */
+/**
+ * Shows why the selected object is in its state, or why the selected component or actor did the work in its chart. An
+ * expandable list has the underlying messages.
+ */
 
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
@@ -9,6 +12,7 @@ import { explainObject } from '#runtime/inspection/explanations/explain'
 import { type FaultFact, listFaultsAt } from '#runtime/inspection/explanations/faults'
 import { shortenGeneratedNames } from '#runtime/inspection/pictures/rows/names'
 import { getComponentStatus } from '#runtime/inspection/summaries/component-status'
+import { explainActorWork, explainComponentWork, explainIfUnhealthy } from '#runtime/inspection/summaries/explain-work'
 import { explainRun, explainStep } from '#runtime/inspection/summaries/summary'
 import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 import type { InspectorSelection } from '../../protocol.ts'
@@ -22,41 +26,40 @@ import { RouteTargets } from './route-targets.tsx'
 import type { Subject } from './subject.ts'
 
 type Question =
-  | { readonly about: 'run' }
+  | { readonly about: 'run'; readonly change: number }
   | { readonly about: 'step'; readonly step: number; readonly change: number }
   | { readonly about: 'object'; readonly reference: string }
+  | { readonly about: 'component' | 'actor'; readonly address: string }
 
 type WhyProps = FrameProps & { readonly subject: Subject | undefined }
 
-function findQuestion({
-  trace,
-  step,
-  subject,
-  selection: { why, object, change, actor, component, askedAt },
-}: WhyProps): Question {
+/** Returns the id of the change that was selected before the user began to click through the answer. */
+const getAskedChange = ({ askedAt, askedChange, change }: InspectorSelection): string | undefined =>
+  askedAt === undefined ? change : askedChange
+
+function findQuestion({ trace, step, subject, selection }: WhyProps): Question {
+  const { why, object, change, actor, component, askedAt } = selection
   if (why !== undefined) return { about: 'step', step: Number(why), change: Number(change) }
   if (object !== undefined && trace.objects.has(object)) return { about: 'object', reference: object }
-  // The work of a component is shown by one actor after another, but the question stays the same.
   const selected = component ?? (actor && subject?.address)
   // An actor that has not started yet has no state to explain.
   if (selected && getComponentStatus(trace, selected, Number(askedAt ?? step)).actor >= 0)
-    return { about: 'object', reference: selected }
-  return trace.isCluster ? { about: 'run' } : { about: 'step', step, change: -1 }
-}
-
-function explainIfUnhealthy(trace: ClusterTrace, address: string, step: number): Explanation | undefined {
-  const { health, actor } = getComponentStatus(trace, address, step)
-  const isUnhealthy = health === 'degraded' || health === 'stopped'
-  return actor >= 0 && isUnhealthy ? explainObject(trace, address, step) : undefined
+    return { about: component === undefined ? 'actor' : 'component', address: selected }
+  return trace.isCluster
+    ? { about: 'run', change: Number(getAskedChange(selection)) }
+    : { about: 'step', step, change: -1 }
 }
 
 function explain({ trace, subject }: WhyProps, question: Question, step: number): Explanation | undefined {
   if (!trace.isCluster) return undefined
   if (question.about === 'object') return explainObject(trace, question.reference, step)
+  if (question.about === 'component') return explainComponentWork(trace, question.address, step)
+  if (question.about === 'actor') return explainActorWork(trace, question.address, step)
   // A command has no cause, so a question about one is answered by what became of it.
   if (question.about === 'step' && listChanges(trace)[question.change]?.kind !== 'command')
     return explainStep(trace, question.step, question.change)
-  return explainRun(trace, step) ?? (subject && explainIfUnhealthy(trace, subject.address, step))
+  const preferred = question.about === 'run' ? question.change : undefined
+  return explainRun(trace, step, preferred) ?? (subject && explainIfUnhealthy(trace, subject.address, step))
 }
 
 type WhyPanelProps = WhyProps & { readonly hasWholePane: boolean }
@@ -82,6 +85,19 @@ function Lines({ hasWholePane, select, children }: WhyPanelProps & { readonly ch
   )
 }
 
+/** Scrolls to the last line of an explanation, and a little further if the top edge would cut through a line. */
+function showLastLines(list: HTMLElement): void {
+  list.style.removeProperty('--scroll-end')
+  const lines = [...list.querySelectorAll(':scope > :is(.row, .blocker)')]
+  reveal(lines.at(-1))
+  const { top } = list.getBoundingClientRect()
+  const firstWhole = [...list.children].find((child) => child.getBoundingClientRect().top >= top - 1)
+  if (list.scrollTop === 0 || firstWhole === undefined) return
+  const scrollTop = list.scrollTop + firstWhole.getBoundingClientRect().top - top
+  list.style.setProperty('--scroll-end', `${scrollTop + list.clientHeight}px`)
+  list.scrollTop = scrollTop
+}
+
 export function WhyPanel(props: WhyPanelProps) {
   const { trace, step, selection, select } = props
   const question = findQuestion(props)
@@ -102,14 +118,14 @@ export function WhyPanel(props: WhyPanelProps) {
   const hasFault = links.some(({ kind }) => kind === 'fault')
   const obstacles = question.about === 'run' ? listObstacles(props, askedAt, lines) : []
   const panel = useRef<HTMLElement>(null)
-  // Scrolls to the root cause, which is the first fault or else the last thing that blocks progress.
+  // The answer is in the last line, so a list that does not fit shows its end.
   useLayoutEffect(() => {
-    const causes = [...(panel.current?.querySelectorAll('.root-cause') ?? [])]
-    return observeSize(panel.current as Element, () => reveal(causes.at(hasFault ? 0 : -1)?.parentElement))
-  }, [explanation?.question, lines.length])
+    const list = panel.current?.querySelector('.scroll') as HTMLElement
+    return observeSize(list, () => showLastLines(list))
+  }, [explanation?.question, lines.length, lines.at(-1)?.text, obstacles.length])
   // `askedAt` keeps the explanation unchanged while the user clicks through its steps.
   const visit = (target: number, more?: InspectorSelection) =>
-    select({ ...more, step: String(target), askedAt: String(askedAt) })
+    select({ ...more, step: String(target), askedAt: String(askedAt), askedChange: getAskedChange(selection) })
   return (
     <section
       ref={panel}

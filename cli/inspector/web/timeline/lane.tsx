@@ -38,12 +38,27 @@ function placeSegments(segments: readonly TimelineSegment[], scale: TimeScale) {
   return [...new Map(placed.map((each) => [`${each.left} ${each.width} ${each.tone}`, each])).values()]
 }
 
+/**
+ * The last segment may be too narrow for its label. If it also has the colour of the segment before it, the lane would
+ * seem never to change, so the end of that earlier segment names it.
+ */
+function findEndLabel(placed: ReturnType<typeof placeSegments>) {
+  const last = placed.at(-1)
+  const labelled = placed.findLast(({ label, width }) => fitLabel(label, width) !== undefined)
+  if (last === undefined || labelled?.tone !== last.tone || labelled.label === last.label) return undefined
+  const text = `then ${last.label}`
+  const fits = measureText(labelled.label) + measureText(text) + 4 * LABEL_PADDING_PX <= labelled.width
+  return fits ? { startMs: labelled.startMs, text } : undefined
+}
+
 /** A lane, followed by those of its pods if it is unfolded. The selected pod shows even if it is not. */
 export function Lane(props: LaneProps) {
   const { trace, row, scale, selected, select } = props
   const { label, detail = '', version, actor, object, segments, pods = [] } = row
   const [isOpen, setOpen] = useState(false)
   const id = actor ?? object
+  const placed = placeSegments(segments, scale)
+  const endLabel = findEndLabel(placed)
   return (
     <>
       <div class="lane-row" data-lane={id ?? label} aria-current={selected.includes(id ?? '')}>
@@ -68,7 +83,7 @@ export function Lane(props: LaneProps) {
             <span class="muted">{shortenGeneratedNames(trace, detail)}</span>
           </button>
         </div>
-        {placeSegments(segments, scale).map(({ label: state, tone, startMs, left, width }) => (
+        {placed.map(({ label: state, tone, startMs, left, width }) => (
           <span
             class="segment"
             data-tone={tone}
@@ -76,6 +91,7 @@ export function Lane(props: LaneProps) {
             style={{ left: `${left}px`, width: `${width}px` }}
           >
             {fitLabel(state, width)}
+            {endLabel?.startMs === startMs && <span class="end-label">{endLabel.text}</span>}
           </span>
         ))}
       </div>

@@ -14,6 +14,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import type { core, Node } from '#protocol/objects'
 
 interface Context extends ControllerInput {
@@ -142,6 +143,7 @@ export const cloudNodeLifecycleControllerMachine = setup({
     },
   },
   meta: {
+    ...declareWaits({ 'node monitor period': "the next check that the nodes' instances exist" }),
     slide: {
       title: 'One pass of the cloud node lifecycle controller',
       states: {

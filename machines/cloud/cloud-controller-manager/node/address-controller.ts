@@ -7,6 +7,7 @@ import { type CloudCallOutcome, callCloud } from '#client/cloud-requests'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import type { CloudResponse, InstanceMetadata } from '#protocol/cloud'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import type { Node } from '#protocol/objects'
@@ -82,6 +83,7 @@ export const cloudNodeAddressControllerMachine = setup({
     },
   },
   meta: {
+    ...declareWaits({ 'node status update period': "the next update of the nodes' addresses" }),
     slide: {
       title: 'One pass of the cloud node address controller',
       states: {

@@ -16,6 +16,7 @@ import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '#client/c
 import { buildPatchRequest, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged, RecordEventMessage } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import type { CloudRoute } from '#protocol/cloud'
 import type { Node } from '#protocol/objects'
 import { buildNetworkCondition, isNetworkConditionStale, planRoutes, type RoutePlan } from './plan.ts'
@@ -136,6 +137,7 @@ export const nodeRouteControllerMachine = setup({
     },
   },
   meta: {
+    ...declareWaits({ 'rest of the period': "the next update of the cloud's routes" }),
     slide: {
       title: 'One pass of the route controller',
       states: {

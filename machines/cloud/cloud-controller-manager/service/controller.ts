@@ -20,6 +20,7 @@ import {
   recordWorkQueueKeyFailure,
 } from '#client/work-queue'
 import type { CacheDelta, ControllerInput, InformerCacheChanged, InformerCaches, SyncFinished } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import { IMPLEMENTED_ELSEWHERE } from '#protocol/cloud'
 import type { Node, Service } from '#protocol/objects'
 import { type HostsListed, type HostsRequested, recordNoAvailableNodes } from './messages.ts'
@@ -159,7 +160,14 @@ export const serviceLbControllerMachine = setup({
 }).createMachine({
   id: 'service-lb-controller',
   description: 'Syncs LoadBalancer Services one at a time, and keeps the hosts of their load balancers up to date.',
-  meta: { ...WORK_QUEUE_CAUSES, slide: { sidePaths: ['call.lost'] } },
+  meta: {
+    ...WORK_QUEUE_CAUSES,
+    ...declareWaits({
+      'key.due': "the service controller's next attempt to set up the load balancer",
+      'resync.due': "the service controller's periodic resync",
+    }),
+    slide: { sidePaths: ['call.lost'] },
+  },
   context: initialContext((input: ControllerInput, delivery) => ({
     ...input,
     features: getFeatures({ environment: delivery.environment }),

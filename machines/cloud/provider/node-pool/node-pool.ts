@@ -16,6 +16,7 @@ import {
   setHostPower,
   writeDiskDurably,
 } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import { CLOUD_HOST, type CloudErrorResponse, type CloudInstance, type CloudResponse } from '#protocol/cloud'
 import { CLUSTER_AUTOSCALER_ADDRESS } from '#protocol/cluster-autoscaler'
 import type { NodePoolStatus } from '#protocol/node-pool'
@@ -204,6 +205,7 @@ export const nodePoolMachine = setup({
   id: 'node-pool',
   description:
     'Keeps the target size of a group of identical workers, and starts, replaces and deletes their instances.',
+  meta: declareWaits({ 'retry delay': "the node pool's retry of a failed launch" }),
   context: contextFromInput(({ settings, members }: NodePoolInput) => ({
     settings,
     members,

@@ -30,6 +30,7 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { ApiResponse, Status, UserInfo } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { Pod, PodDisruptionBudget } from '#protocol/objects'
 import type { LocalApiServerAddress } from '../messages.ts'
 import {
@@ -168,6 +169,7 @@ export const disruptionClaimMachine = setup({
 }).createMachine({
   id: 'disruption-claim',
   description: "Takes one allowed disruption from a pod's PodDisruptionBudget before its eviction.",
+  meta: declareWaits({ 'PDB conflict retry delay': 'the retry of an update of a PodDisruptionBudget' }),
   context: initialContext((input: EvictionPdbCheckInput) => ({
     ...input,
     client: '',

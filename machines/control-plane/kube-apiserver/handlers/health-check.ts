@@ -15,6 +15,7 @@ import {
   respond,
 } from '#actor-model/contract'
 import type { ApiHealthResponse } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import { ETCD_HEALTH_REQUEST } from '../storage/etcd-requests.ts'
 
@@ -50,6 +51,7 @@ export const apiHealthCheckMachine = setup({
   },
 }).createMachine({
   id: 'api-health-check',
+  meta: declareWaits({ 'health check timeout': 'a health check of etcd that timed out' }),
   context: initialContext((input: ApiHealthCheckInput) => input),
   initial: 'probing',
   states: {

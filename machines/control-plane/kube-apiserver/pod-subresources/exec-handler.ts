@@ -5,6 +5,7 @@
 import { setup } from 'xstate'
 import { type CallLostEvent, call, contextFromInput, createActionHelpers, respond } from '#actor-model/contract'
 import type { PodExecResult, Status } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { CriErrorResponse, CriResponse, ExecInput, ExecResult, ExecSync } from '#protocol/cri'
 import type { HttpResponse } from '#protocol/network'
 import { type ClientCall, newFailureStatus, withContainerDown, withUnavailableBackend } from '../statuses.ts'
@@ -55,6 +56,7 @@ export const apiCommandRunnerMachine = setup({
   id: 'api-command-runner',
   description:
     'Connects to the kubelet, then sends one exec request to the container runtime and waits without a timeout.',
+  meta: declareWaits({ 'dial timeout': 'a connection to the kubelet that timed out' }),
   context: contextFromInput((input: ExecHandlerInput) => input),
   initial: 'dialing',
   states: {

@@ -7,6 +7,7 @@ import { setup } from 'xstate'
 import { busy, type CallLostEvent, call, contextFromInput, createActionHelpers } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiRequest, Status } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import type { HttpResponse } from '#protocol/network'
 import type { Node, Pod } from '#protocol/objects'
@@ -125,6 +126,7 @@ export const apiLogReaderMachine = setup({
   },
 }).createMachine({
   id: 'api-log-reader',
+  meta: declareWaits({ 'dial timeout': 'a connection to the kubelet that timed out' }),
   context: contextFromInput(
     (input: PodLogHandlerInput): Context => ({
       pod: undefined,

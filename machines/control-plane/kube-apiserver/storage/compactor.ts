@@ -12,6 +12,7 @@ import {
   defineActor,
   periodic,
 } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply, TxnReply, TxnRequest } from '#protocol/etcd'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 
@@ -81,6 +82,7 @@ export const etcdCompactorMachine = setup({
   },
 }).createMachine({
   id: 'etcd-compactor',
+  meta: declareWaits({ 'compaction interval': 'the next compaction of etcd' }),
   context: contextFromInput(
     ({ etcd }: EtcdCompactorInput): Context => ({ etcd, member: 0, version: 0, revision: 0, previousRevision: 0 }),
   ),

@@ -12,6 +12,7 @@ import {
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { hasValidCaBundle } from '#api/authentication/x509'
 import { generateUid } from '#api/meta/names'
+import { declareWaits } from '#protocol/causes'
 import type { HttpRequestFinished } from '#protocol/http-client'
 import { WEBHOOK_GATEWAY_ADDRESS, type WebhookFunctions, type WebhookHttpResponse } from '#protocol/webhook'
 import { answerReview, hasWebhookFunction } from './functions.ts'
@@ -98,6 +99,9 @@ export const createWebhookCallMachine = (functions: WebhookFunctions) =>
         'request.finished',
         ({ target }, event) => findPodRequestError(target, event) !== undefined,
       ),
+      'URL is left to a real server': when(
+        (context) => context.webhook.clientConfig.service === undefined && !hasWebhookFunction(functions, context),
+      ),
       'webhook has a Service': when(({ webhook }) => webhook.clientConfig.service !== undefined),
       'webhook has no function': when((context) => !hasWebhookFunction(functions, context)),
     },
@@ -108,6 +112,7 @@ export const createWebhookCallMachine = (functions: WebhookFunctions) =>
   }).createMachine({
     id: 'webhook-call',
     description: 'Sends one review to a webhook: a simulated pod, a function or a real HTTPS server.',
+    meta: declareWaits({ 'webhook timeout': 'a call of a webhook that timed out' }),
     context: contextFromInput(({ review, ...input }: WebhookCallInput, { seed, self, at }) => ({
       ...input,
       review: {
@@ -122,12 +127,12 @@ export const createWebhookCallMachine = (functions: WebhookFunctions) =>
         always: [
           { guard: 'Service is unreachable', target: 'done', actions: 'report dial error' },
           { guard: 'endpoint is simulated', target: 'waitingForPod' },
+          { guard: 'URL is left to a real server', target: 'waitingForServer' },
           {
             guard: 'webhook has a Service',
             target: 'answering',
             actions: ['assume reachable endpoint', 'assume trust without CA bundle'],
           },
-          { guard: 'webhook has no function', target: 'waitingForServer' },
           { target: 'answering' },
         ],
       },

@@ -14,6 +14,7 @@ import {
 } from '#actor-model/contract'
 import { coerceToOwnSchema } from '#api/conversion/custom-resources'
 import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { ApiObject } from '#protocol/objects'
 import { rejectRequest } from '../handlers/dispatch.ts'
 import type { CacheRevisionReached } from '../messages.ts'
@@ -112,6 +113,7 @@ export const apiConvertingReadMachine = setup({
 }).createMachine({
   id: 'api-converting-read',
   description: 'Passes stored custom resources through their conversion webhook, keeping watch events in order.',
+  meta: declareWaits({ 'watch cache timeout': "a read from the API server's cache that timed out" }),
   context: contextFromInput(
     (input: WebhookHandlerInput): Context => ({ ...input, queue: [], webhookProgress: NO_WEBHOOK_CALLS }),
   ),

@@ -5,6 +5,7 @@
 import { setup } from 'xstate'
 import { contextFromInput, getMonotonicTime } from '#actor-model/contract'
 import { isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
+import { declareWaits } from '#protocol/causes'
 import { getExtenderBindError, type SchedulerExtender } from '../extenders/extender.ts'
 import { NO_VOLUME_BINDING_UPDATES } from '../volumes/volume-binder.ts'
 import { bindingCycleActions, getNextVolumeUpdate, getVolumeBindingProgress } from './actions.ts'
@@ -178,6 +179,12 @@ export const bindingCycleMachine = setup({
     failed: { type: 'final' },
   },
   meta: {
+    ...declareWaits({
+      'permit timeout': 'a Permit plugin that timed out',
+      'volume poll interval': "the binding of the pod's volumes",
+      'client rate limit': "the scheduler's rate limit",
+      'extender timeout': 'a call of a scheduler extender that timed out',
+    }),
     slide: {
       title: 'The binding cycle of kube-scheduler',
       states: {

@@ -12,6 +12,7 @@ import {
   type Recipient,
   send,
 } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import { type ExtenderResponse, toExtenderAddress } from '#protocol/extender'
 import type { Pod } from '#protocol/objects'
 import {
@@ -83,6 +84,7 @@ export const extenderRoundMachine = setup({
   },
 }).createMachine({
   id: 'extender-round',
+  meta: declareWaits({ 'extender timeout': 'a call of a scheduler extender that timed out' }),
   context: contextFromInput((input: ExtenderCallsInput) => ({ error: undefined, ...input })),
   initial: 'selectingExtender',
   states: {

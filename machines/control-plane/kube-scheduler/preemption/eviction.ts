@@ -24,6 +24,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
 import type { EventRecorderAddress } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import type { Pod } from '#protocol/objects'
 import { buildDisruptionTargetPatch, createPreemptedEvent, hasPreemptionCondition } from '../report.ts'
 
@@ -100,7 +101,13 @@ export const evictionMachine = setup({
   },
 }).createMachine({
   id: 'eviction',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    ...declareWaits({
+      'rate limit delay before victim patch': "the scheduler's rate limit",
+      'rate limit delay before victim deletion': "the scheduler's rate limit",
+    }),
+    slide: { sidePaths: ['call.lost', 'request timeout'] },
+  },
   context: contextFromInput((input: VictimEvictionInput) => ({ error: undefined, ...input })),
   initial: 'waitingToPatch',
   states: {

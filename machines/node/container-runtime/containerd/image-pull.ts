@@ -4,6 +4,7 @@
  */
 import { setup } from 'xstate'
 import { createActionHelpers, defineActor, initialContext, type Recipient, send } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import type { ImagePullOutcome } from '#protocol/workload'
 import { REGISTRY_RESPONSE_MS } from './timings.ts'
 
@@ -53,6 +54,10 @@ export const imagePullMachine = setup({
   },
 }).createMachine({
   id: 'image-pull',
+  meta: declareWaits({
+    'registry latency': "the registry's answer",
+    'download time': 'the image pull',
+  }),
   context: initialContext((input: ImagePullInput) => input),
   initial: 'resolving',
   states: {

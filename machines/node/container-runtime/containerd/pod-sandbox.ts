@@ -12,6 +12,7 @@ import {
   respond,
   send,
 } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import { nodeNetworkActor } from '#protocol/cni'
 import type { PodSandboxInput, PodSandboxProtocol, SandboxReady } from '#protocol/workload'
 import { SANDBOX_SETUP_JITTER_MS, SANDBOX_SETUP_MS, SANDBOX_STOP_MS } from './timings.ts'
@@ -42,6 +43,10 @@ export const podSandboxMachine = setup({
   },
 }).createMachine({
   id: 'pod-sandbox',
+  meta: declareWaits({
+    'sandbox setup time': "the setup of the pod's sandbox",
+    'sandbox teardown time': "the removal of the pod's sandbox",
+  }),
   context: initialContext((input: PodSandboxInput, { seed }) => ({
     setUpMs: SANDBOX_SETUP_MS + (deriveRandom(seed, 'set-up') % SANDBOX_SETUP_JITTER_MS),
     ...input,

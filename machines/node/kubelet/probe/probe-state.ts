@@ -20,6 +20,8 @@ export interface ProbeState {
   readonly onHold: boolean
   /** Monotonic time of the last probe tick, in ms. */
   readonly tickedAt: number
+  /** The value of `tickedAt` at the first probe of the current container. */
+  readonly firstTickedAt: number
   /** Whether an immediate probe was requested while another was in flight. */
   readonly rerunRequested: boolean
   /** Until when the last probe's success is known to repeat, in monotonic ms. */
@@ -37,6 +39,7 @@ export const INITIAL_PROBE_STATE: Omit<ProbeState, 'tickedAt'> = {
   lastResult: 'unknown',
   consecutiveResults: 0,
   onHold: false,
+  firstTickedAt: 0,
   rerunRequested: false,
   steadyUntil: 0,
 }
@@ -148,7 +151,7 @@ export const isWithinInitialProbeDelay = ({ containerStatus }: ProbeState, probe
 export function resetProbeForNewContainer(state: ProbeState): Partial<ProbeState> {
   const containerId = parseContainerId(state.containerStatus?.containerID)
   if (containerId === state.containerId) return {}
-  return { containerId, reportedResult: 'unknown', onHold: false }
+  return { containerId, reportedResult: 'unknown', onHold: false, firstTickedAt: state.tickedAt }
 }
 
 /**

@@ -18,6 +18,7 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
+import { declareWaits } from '#protocol/causes'
 import type { KubeletDependencies } from '#protocol/kubelet'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { getMirroredUid, MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
@@ -94,6 +95,7 @@ export const mirrorPodMachine = setup({
 }).createMachine({
   id: 'mirror-pod',
   description: 'Keeps a read-only copy of one static pod in the API.',
+  meta: declareWaits({ 'retry backoff': "the kubelet's back-off before it writes a mirror pod" }),
   context: initialContext((input: MirrorPodInput) => ({ ...input, attempts: 0 })),
   initial: 'comparing',
   on: { 'mirror.changed': { target: '.comparing', actions: 'store pods' } },

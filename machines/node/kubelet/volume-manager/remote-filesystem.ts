@@ -24,6 +24,7 @@ import {
   setTimer,
 } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { declareWaits } from '#protocol/causes'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import { STORAGE_ADDRESS, type StorageUpdated } from '#protocol/storage'
 import { applyVolumeChanges, sendVolumeChange, toFullList } from '#protocol/volume-changes'
@@ -133,6 +134,10 @@ export const remoteFilesystemMachine = setup({
 }).createMachine({
   id: 'remote-filesystem',
   description: 'Keeps the files of a CSI or NFS volume on this node in step with the storage system.',
+  meta: declareWaits({
+    'reconnect delay': "the kubelet's next attempt to reach a volume",
+    'runtime.retry': "the kubelet's next attempt to reach the container runtime",
+  }),
   context: initialContext(
     (input: RemoteFilesystemInput): Context => ({
       ...input,

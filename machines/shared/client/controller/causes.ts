@@ -1,8 +1,12 @@
-/** Declares that a sync is caused by the change that queued its key, not by the sync that freed a worker. */
+/**
+ * Declares that a sync is caused by the change that queued its key, not by the sync that freed a worker. It also says
+ * what a delayed key waits for.
+ */
 import type { CacheDelta } from '#protocol/cache'
-import { declareCauses, type QueuedWork } from '#protocol/causes'
+import { type DeclaredStep, declareCauses, type QueuedWork } from '#protocol/causes'
 import { toNamespacedKey } from '#protocol/objects'
-import type { WorkQueue } from '../work-queue.ts'
+import { numRequeues, type WorkQueue } from '../work-queue.ts'
+import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from './definition.ts'
 import { getControllerOf } from './owner-references.ts'
 
 export const WORK_QUEUE_CAUSES = declareCauses<{ readonly queue: WorkQueue }>({
@@ -22,6 +26,18 @@ export const WORK_QUEUE_CAUSES = declareCauses<{ readonly queue: WorkQueue }>({
     return isChild ? { queued: to.slice(self.length + 1) } : undefined
   },
 })
+
+/** Says what the key of a `key.due` event has waited for. */
+export function describeRequeue(
+  { name, resource, requeueReason }: ControllerDefinition,
+  { before: { queue, view }, event, timerMs }: DeclaredStep<ControllerContext>,
+): string {
+  const { key } = event as RequeueDelayElapsedEvent
+  if (requeueReason === undefined || numRequeues(queue, key) > 0)
+    return `the ${name} controller's back-off after a failure`
+  if (typeof requeueReason === 'string') return requeueReason
+  return requeueReason({ object: view[resource]?.objects.get(key), at: queue.due.get(key) ?? 0, delayMs: timerMs })
+}
 
 /** Ranks a change for the keys of the object and of its controller. A new spec ranks highest, a new status lowest. */
 function rankDelta(delta: CacheDelta): (QueuedWork & { readonly key: string })[] {

@@ -11,7 +11,7 @@ import type { Change } from '../../changes/types.ts'
 import { memoizeByTrace } from '../../trace/memoize.ts'
 import type { ClusterTrace, TracedActivity } from '../../trace/trace.ts'
 import { markFailure } from './failures.ts'
-import { USER_LANES } from './lanes.ts'
+import { LOAD_BALANCER_LANE, USER_LANES } from './lanes.ts'
 import { WORD } from './names.ts'
 import { getName } from './subjects.ts'
 import type { SequenceEvent } from './types.ts'
@@ -65,6 +65,12 @@ function resolveKey(trace: ClusterTrace, { key, reconciled }: Pick<TracedActivit
   return `${resource?.name ?? kind}/${namespace}/${name}`
 }
 
+/** The lanes of the activities that do not belong to the component of their step. */
+const ACTIVITY_LANES: Partial<Record<TracedActivity['type'], string>> = {
+  signal: 'kubelet',
+  'health-check': LOAD_BALANCER_LANE,
+}
+
 function toEvent(trace: ClusterTrace, { type, detail, ...activity }: TracedActivity, id: number): SequenceEvent {
   const { step, label } = activity
   const key = resolveKey(trace, activity)
@@ -78,7 +84,7 @@ function toEvent(trace: ClusterTrace, { type, detail, ...activity }: TracedActiv
     topic: type,
     atMs,
     decisionStep: step,
-    component: type === 'signal' ? 'kubelet' : component,
+    component: ACTIVITY_LANES[type] ?? component,
     host,
     objectName: formatObjectKey(trace, key),
     sentence: label,

@@ -68,7 +68,7 @@ export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
     const [previousRole, role] = [trace.getStates(actor, step - 1), states].map(getRaftRole)
     const hasNewRole = previousRole !== undefined && role !== undefined && role !== previousRole
     if ((isVote || hasNewRole) && contact !== undefined && contact >= 0)
-      rows.push(toLeaderRow(contact, 'last heartbeat'))
+      rows.push({ ...toLeaderRow(contact, 'last heartbeat'), isLastOfRoutine: true })
     if (isVote || hasNewRole) contacts.set(actor, -1)
     if (isVote) {
       const { reject } = (trace.getDetails(step).event ?? {}) as { reject?: boolean }
@@ -123,7 +123,7 @@ export function listLeaseRows(trace: ClusterTrace): SequenceMessage[] {
       `leader's last renewal, valid for ${duration}`,
       renewal.objectName,
     )
-    return [lastRenewal, ...attempts.map(toAttempt)]
+    return [{ ...lastRenewal, isLastOfRoutine: true }, ...attempts.map(toAttempt)]
   })
   const losses = listSteps(trace, 'leader-elector').filter((step) =>
     trace.steps[step]?.states.some((path) => isInState<typeof leaderElectorMachine>(path, 'lost')),

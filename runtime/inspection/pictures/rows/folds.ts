@@ -14,7 +14,7 @@ import { formatNames, shortenNames } from './names.ts'
 import { BACK_OFF_DELAY, type Repetition, RepetitionFinder } from './repetitions.ts'
 import { getName } from './subjects.ts'
 import type { Row, SequenceEvent } from './types.ts'
-import { formatSpan, MIN_WAIT_MS } from './waits.ts'
+import { describeFoldedWaits, formatSpan, MIN_WAIT_MS } from './waits.ts'
 
 /** A shorter error is easier to read again than to look up. */
 const MIN_REFERENCED_ERROR_LENGTH = 60
@@ -122,7 +122,8 @@ function toFoldRow(
   details.push(isExact ? formatAbsentSteps(absentPulls) : describeAbsentFailures(trace, hidden, drawn, first, last))
   details.push(describeLastBackOff(hidden))
   const spanMs = (hidden.at(-1)?.atMs ?? atMs) - atMs
-  const sublabel = [spanMs >= MIN_WAIT_MS && `over ${formatSpan(spanMs)}`, ...details].filter(Boolean).join('; ')
+  const span = [`over ${formatSpan(spanMs)}`, describeFoldedWaits(trace, hidden)].filter(Boolean).join(', ')
+  const sublabel = [spanMs >= MIN_WAIT_MS && span, ...details].filter(Boolean).join('; ')
   const folded = hidden.map(toMessage)
   return {
     step,

@@ -3,6 +3,7 @@
  * the update of a ReplicaSet's status, is usually drawn only if it has caused a drawn decision of another component.
  * That is why `selectEvents` goes through the events backwards.
  */
+import { groupBy } from '#actor-model/base/collections'
 import type { Autoscaler } from '#api/printers/autoscaler-row'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { findWorkloadKey } from '../../application/workloads.ts'
@@ -30,6 +31,8 @@ import type { SequenceEvent } from './types.ts'
 
 /** A pull or a stop that takes longer than this explains a wait. */
 const MAX_PROMPT_MS = 1_500
+/** If a readiness probe goes on failing for longer than this, its error is drawn. */
+const MAX_START_UP_MS = 30_000
 /** These repeat what an EndpointSlice, a Service or a pod template says. */
 const COPIES = new Set(['endpoints', 'controllerrevisions.apps', 'ipaddresses.networking.k8s.io'])
 /** The API servers keep their own addresses in this Service. */
@@ -62,6 +65,20 @@ function collectPromptEvents(events: readonly SequenceEvent[]): Set<SequenceEven
     if (topic === 'exit') prompt.add(event)
   }
   return prompt
+}
+
+/** Collects the readiness probes that fail while a program starts up. The wait for the probe that passes tells of them. */
+function collectEarlyProbes(events: readonly SequenceEvent[]): Set<SequenceEvent> {
+  const early = new Set<SequenceEvent>()
+  const passedAtMs = new Map<string, number>()
+  for (const event of events.toReversed()) {
+    const { topic, key, container, atMs, label } = event
+    const subject = `${key} ${container}`
+    if (topic === 'start') passedAtMs.delete(subject)
+    if (label === 'readiness probe passed') passedAtMs.set(subject, atMs)
+    if (event.isStillUnready && (passedAtMs.get(subject) ?? Infinity) - atMs <= MAX_START_UP_MS) early.add(event)
+  }
+  return early
 }
 
 function isRoutineAction({ topic, call }: SequenceEvent): boolean {
@@ -149,6 +166,20 @@ function listLastCounts(events: readonly SequenceEvent[], selected: ReadonlySet<
   return [...lastCounts.values()]
 }
 
+/** Lists the count of ready pods before each selected drop that the last selected count does not lead up to. */
+function listRecoveries(events: readonly SequenceEvent[], selected: ReadonlySet<SequenceEvent>): SequenceEvent[] {
+  const counts = events.filter((event) => event.readyCount !== undefined && isAboutWorkload(event))
+  return groupBy(counts, ({ key }) => key).flatMap((series) =>
+    series.filter((event, i) => {
+      const next = series[i + 1]
+      if (next === undefined || !selected.has(next)) return false
+      const getCount = ({ readyCount }: SequenceEvent): number => readyCount?.after ?? 0
+      const lastDrawn = series.slice(0, i).findLast((earlier) => selected.has(earlier))
+      return lastDrawn !== undefined && getCount(event) > Math.max(getCount(next), getCount(lastDrawn))
+    }),
+  )
+}
+
 /** Helm saves its record after each hook, without changing the status of the release. */
 function isReleaseProgress(trace: ClusterTrace, event: SequenceEvent): boolean {
   if (event.component !== 'helm' || event.topic !== 'spec' || !isReleaseKey(event.key)) return false
@@ -181,6 +212,7 @@ export function selectEvents(
   isRequested: (event: SequenceEvent) => boolean,
 ): Set<SequenceEvent> {
   const prompt = collectPromptEvents(events)
+  const earlyProbes = collectEarlyProbes(events)
   const repeatedRules = collectRepeatedRules(trace, events)
   const outcomes = collectOutcomes(events)
   const preconditions = collectPreconditions(trace, events)
@@ -193,7 +225,7 @@ export function selectEvents(
     // Kubernetes has no request that sets a load, so the banner of the command stands alone.
     if (event.isUserEdit && isLoadCommand(listChanges(trace)[event.cause])) return false
     if (isRequested(event) || preconditions.has(event)) return true
-    if (nodeRoutine.has(event) || isFutileCopy(trace, event)) return false
+    if (nodeRoutine.has(event) || earlyProbes.has(event) || isFutileCopy(trace, event)) return false
     if (event.isBackground || event.isBelowThreshold || isReleaseProgress(trace, event)) return false
     if (event.condition?.type === 'DisruptionTarget' && explainedDeletions.has(identify(event))) return false
     if (event.isFailure || outcomes.has(event) || isUserWrite(trace, event)) return true
@@ -210,5 +242,5 @@ export function selectEvents(
     const isDecision = event.topic !== 'rules' && (!isCount || isRequested(event))
     if (isDecision) deciders.set(event.cause, (deciders.get(event.cause) ?? new Set<string>()).add(event.component))
   }
-  return new Set([...selected, ...listLastCounts(events, selected)])
+  return new Set([...selected, ...listLastCounts(events, selected), ...listRecoveries(events, selected)])
 }

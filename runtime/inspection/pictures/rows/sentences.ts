@@ -89,6 +89,7 @@ function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
   const [{ topic, label, isFailure }] = group
   const subject = formatSubject(trace, group)
   if (topic === 'rules') return describeRules(trace, group)
+  if (topic === 'health-check') return describeHealthChecks(trace, group)
   if (topic === 'cri') return { label, details: [formatHosts(group)] }
   if (topic === 'start') {
     const isAgain = group.every((event) => hasRunBefore(trace, event))
@@ -107,6 +108,20 @@ function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
     return { label: `${label} for ${subject}`, details: listDetails(trace, group) }
   }
   return { label: subject === '' ? label : `${subject}: ${label}`, details: listDetails(trace, group) }
+}
+
+/** For example `Service web: take node-1 out`. */
+function describeHealthChecks(trace: ClusterTrace, group: EventGroup): Sentence {
+  const [{ label, isFailure, key, node: first, step }] = group
+  const nodes = formatNames(group.flatMap(({ node }) => node ?? []))
+  let action = isFailure ? `take ${nodes} out` : `leave ${nodes} out`
+  if (label === 'healthy') {
+    const wasTakenOut = trace.activities.some(
+      (each) => each.node === first && each.key === key && each.isFailure && each.step < step,
+    )
+    action = `take ${nodes} ${wasTakenOut ? 'back in' : 'in'}`
+  }
+  return { label: `${formatObjects(trace, group)}: ${action}`, details: [group.at(-1)?.reason] }
 }
 
 /** A full stop needs no semicolon after it. */

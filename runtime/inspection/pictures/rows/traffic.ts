@@ -6,6 +6,7 @@
 import { groupBy } from '#actor-model/base/collections'
 import { findOrigin, listChanges } from '../../changes/changes.ts'
 import { isInRange, type RunFilter } from '../../changes/run-filter.ts'
+import { isRecovery } from '../../trace/outages.ts'
 import { listRequestRows } from '../../trace/program-requests.ts'
 import type { ClusterTrace, TracedTrafficResult } from '../../trace/trace.ts'
 import { listPacketRows } from './exchanges.ts'
@@ -17,6 +18,9 @@ import { formatSpan, MIN_WAIT_MS } from './waits.ts'
 const MAX_PACKET_STEPS = 40
 /** With fewer successes than this between them, two failures belong to one outage. */
 const MIN_RECOVERY_REQUESTS = 20
+/** The share of the requests that succeed at the end of an outage is measured on this many. */
+const RATE_SAMPLE_REQUESTS = 40
+const NEGLIGIBLE_CHANCE = 0.001
 
 type Period = [TracedTrafficResult, ...TracedTrafficResult[]]
 
@@ -35,27 +39,33 @@ function splitIntoPeriods(results: readonly TracedTrafficResult[]): Period[] {
   return periods
 }
 
-/** Returns the greatest number of requests in a row that have succeeded during an outage. */
-function measureLongestStreak(outage: Period): number {
+/** Returns the greatest number of requests in a row that could have succeeded by chance if an outage had gone on. */
+function estimateLuckyStreak(outage: Period): number {
+  const latest = outage.slice(-RATE_SAMPLE_REQUESTS)
+  const successRate = latest.filter(({ counter }) => counter === 'succeeded').length / latest.length
   let streak = 0
-  let longest = 0
-  for (const { counter } of outage) {
-    streak = counter === 'failed' ? 0 : streak + 1
-    longest = Math.max(longest, streak)
-  }
-  return longest
+  // An outage ends with a failure, so the rate is below 1.
+  for (let chance = successRate; chance >= NEGLIGIBLE_CHANCE; chance *= successRate) streak++
+  return streak
 }
 
+/** Lists the steps that can end an outage: those that change where requests go, and the ends of faults. */
+const listCureSteps = (trace: ClusterTrace): number[] =>
+  [
+    ...trace.activities.filter(({ type }) => type === 'rules' || type === 'health-check' || type === 'target'),
+    ...listChanges(trace).filter((change) => change.kind === 'fault' && isRecovery(change)),
+  ]
+    .map(({ step }) => step)
+    .sort((a, b) => a - b)
+
 /**
- * While one of several pods is dead, some requests succeed by chance. If the proxy's rules change during such a streak,
- * the requests before that change belong to the outage. Otherwise the recovery would be drawn above its cure.
+ * While one of several pods is dead, some requests succeed by chance. If a cure comes during such a streak, the requests
+ * before it belong to the outage. Otherwise the recovery would be drawn above its cure.
  */
 function extendPartialOutage(trace: ClusterTrace, outage: Period, recovery: Period): void {
-  const streak = measureLongestStreak(outage)
-  const afterStreak = recovery[streak]
-  if (streak === 0 || afterStreak === undefined) return
-  const change = trace.activities.findLast(({ type, step }) => type === 'rules' && step < afterStreak.step)
-  const earlierCount = recovery.findIndex(({ step }) => step > (change?.step ?? -1))
+  const afterStreak = recovery[estimateLuckyStreak(outage)] ?? recovery.at(-1) ?? recovery[0]
+  const cureStep = listCureSteps(trace).findLast((step) => step < afterStreak.step) ?? -1
+  const earlierCount = recovery.findIndex(({ step }) => step > cureStep)
   outage.push(...recovery.splice(0, earlierCount))
 }
 

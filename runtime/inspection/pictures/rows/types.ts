@@ -6,7 +6,7 @@ import type { TracedActivity } from '../../trace/trace.ts'
 /** A change, an activity, or a request whose outcome is drawn separately. */
 export interface SequenceEvent
   extends Omit<Change, 'topic'>,
-    Pick<TracedActivity, 'call' | 'isBelowThreshold' | 'endpointIps' | 'scheduledAtMs'> {
+    Pick<TracedActivity, 'call' | 'isBelowThreshold' | 'isStillUnready' | 'endpointIps' | 'node' | 'scheduledAtMs'> {
   readonly topic: Change['topic'] | TracedActivity['type'] | 'request'
   /** Whether the API server made the write while it served a request of `component`. */
   readonly isSideEffect?: boolean

@@ -34,7 +34,7 @@ import { findRemovedObject } from '#runtime/cluster-state/queries/objects'
 import { findReleaseOfSecretId } from '#runtime/cluster-state/queries/release-view'
 import { isControlPlaneHost } from '#runtime/cluster-state/topology/control-planes'
 import { describeFault, type Fault, getAnyTrigger, getFaultBehaviour } from '#runtime/faults/kinds'
-import type { FaultState } from '#runtime/faults/schedule'
+import { type FaultState, listScheduledFaults } from '#runtime/faults/schedule'
 import type { RequirementProblem, WarningInput } from '../verdict.ts'
 import {
   explainUnstartedProgram,
@@ -205,6 +205,18 @@ export class NameTracker implements QueryListener<Cluster> {
     ]
   }
 
+  /**
+   * Checks the node of `spec.nodeName=…` in a command or in the user's code. Either may rightly name a node that does not
+   * join during the test, so only a name that looks like a misspelling of another node's is a problem.
+   */
+  checkSelectedNode(name: string): CoverageCheck {
+    const named = { resource: this.resolveResource('nodes'), namespace: undefined, name }
+    const { problem } = this.checkObject(formatId(named), named)
+    const id = `selected node ${name}`
+    if (problem?.hint === undefined || problem.mayBeUnreached) return createNameCheck(id)
+    return createNameCheck(id, `the field selector spec.nodeName=${name} selected nothing: ${problem.hint}`)
+  }
+
   /** Checks that each fault, webhook function, stub and container profile of the test has been used. */
   checkDeclarations(): CoverageCheck[] {
     return [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]
@@ -292,7 +304,9 @@ export class NameTracker implements QueryListener<Cluster> {
 
   /** Checks that the target of each of the script's faults has existed, and that each such fault has fired. */
   private checkFaults(): CoverageCheck[] {
-    const scripted = this.clusters.flatMap(({ faults }) => faults.list()).filter(({ owner }) => owner === 'script')
+    const scripted = this.clusters
+      .flatMap(({ system }) => listScheduledFaults(system))
+      .filter(({ owner, isNested }) => owner === 'script' && !isNested)
     // A fault that fired has found its target, even if the target did not exist when the fault was scheduled.
     for (const { fault, injected } of scripted)
       if (injected > 0) this.recordFaultTarget(describeFault(fault), undefined)
@@ -311,7 +325,7 @@ export class NameTracker implements QueryListener<Cluster> {
         const hint =
           startedAtMs === undefined || isInstant
             ? 'Check the target and the start of the fault.'
-            : 'No request matched the fault while it was active. Check its target, or add requests or traffic for it to affect.'
+            : `No ${interceptor?.countsEvent ? 'request or watch event' : 'request'} matched the fault while it was active. Check its target, or add requests or traffic for it to affect.`
         const explanation = reason === undefined ? `. ${hint}` : `: ${reason}`
         const problem = `the fault "${description}" never fired, so it was not tested${explanation}`
         // An unfired fault that needs no request or pod is only a warning: its target may have been down already.
@@ -323,7 +337,7 @@ export class NameTracker implements QueryListener<Cluster> {
         return toWarningCheck(check, {
           id: 'unfired-fault',
           message: `The fault "${description}" never fired${reason === undefined ? '.' : `: ${reason}`}`,
-          why: 'The test does not show what happens under that fault. Its target may have been down already, the launch, call or change that it waits for may not have come, or the test may have ended first.',
+          why: 'The test does not show what happens under that fault. Its target may have been down already, the connection, launch, call or change that it waits for may not have come, or the test may have ended first.',
           fix: "check the fault's target, and let time pass beyond its `start`, for example with run('1m').",
         })
       })

@@ -10,7 +10,7 @@
  */
 
 import { formatObjectId } from '#api/assumptions/assumption'
-import { findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { BlindSpots } from '#runtime/actor-system/handles/blind-spots'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { WarningName } from '#runtime/cluster/config/warnings'
@@ -48,7 +48,7 @@ export class Reads extends ReadLog {
   /** The object that the condition queried last. In `a && b`, the last query decides the result. */
   object: string | null = null
   /** The fields that the last evaluation read from views such as `cluster.deployment('web')`, in order. */
-  private fields: FieldRead[] = []
+  protected fields: FieldRead[] = []
   /** Whether the last evaluation was true only because deleted objects report 0 replicas and so on. */
   isVacuous = false
   /** The list that should have had items, if the last evaluation has called `every` on one that was empty. */
@@ -109,29 +109,6 @@ export class Reads extends ReadLog {
   /** Whether the last evaluation has read the pods of a view, as in `deployment('web').pods`. */
   get readsViewPods(): boolean {
     return this.fields.some(({ field }) => POD_LIST_FIELDS.includes(field))
-  }
-
-  /** Lists the kinds whose status the last evaluation has read, as opposed to their spec, their pods or their number. */
-  listStatusKinds(): Set<string> {
-    const kinds = new Set<string>()
-    const note = (kind: string | undefined, field: string | symbol): void => {
-      if (kind !== undefined && STATUS_FIELDS.has(field)) kinds.add(kind)
-    }
-    for (const { target, field } of this.fields)
-      note(findResourceByAlias(this.cluster.reader.profile, target.resource)?.kind, field)
-    // The fields of API objects and of the items of a list are not recorded, because that would slow every test down.
-    const get = (data: object, field: string | symbol): unknown => {
-      if (field === 'status') note(Reflect.get(data, 'kind'), field)
-      return Reflect.get(data, field)
-    }
-    this.repeatEvaluation({
-      replaceData: (data) => new Proxy(data, { get }),
-      replaceField(object, field, value) {
-        note(object.kind, field)
-        return value
-      },
-    })
-    return kinds
   }
 
   /** Notes a query of the object `id`, or else of a list. After an existence test, its absence is not vacuous. */
@@ -374,22 +351,6 @@ export function describeWrongNamespace(
     fix: `if you meant the other namespace, pass { namespace: '${other}' } to the query.`,
   }
 }
-
-/** The status of an API object, and the fields that the views of workloads take from it. */
-const STATUS_FIELDS = new Set<string | symbol>([
-  'status',
-  'replicas',
-  'readyReplicas',
-  'availableReplicas',
-  'updatedReplicas',
-  'available',
-  'rolledOut',
-  'active',
-  'succeeded',
-  'failed',
-  'complete',
-  'finished',
-])
 
 const CONTROLLER_MANAGER_API_GROUPS = ['apps', 'batch', 'autoscaling', 'policy', 'discovery.k8s.io']
 

@@ -7,15 +7,17 @@
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ResourceInfo } from '#api/schema/schema'
+import type { ApiObject } from '#protocol/objects'
 import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { StatusFreshness } from '#runtime/cluster/waits/waiting'
 import { type Attempt, evaluateClusterPredicate, NoDataError } from '#runtime/cluster-state/condition'
 import type { ObjectMirror } from '#runtime/cluster-state/queries/object-mirror'
+import type { FieldRead } from '#runtime/cluster-state/queries/reads'
 import type { NameTracker } from '../coverage/names.ts'
 import { Reads } from '../coverage/reads.ts'
 import { describeAssertion, RunEndedError } from '../errors.ts'
-import { findStoppedController } from './stopped-controllers.ts'
+import { type StaleField, StaleFields } from './stopped-controllers.ts'
 
 /**
  * A condition: a synchronous function that looks at the cluster and returns a boolean. It may return `undefined`, as
@@ -32,6 +34,10 @@ export class Condition extends Reads {
   /** Whether idle time may be skipped even if the condition reads the clock. See `ClockSampler`. */
   isSampled = false
   lastAttempt: Attempt = { value: false }
+  /**
+   * Why the result was true only according to a stale status: that of the last evaluation or, for an `always`, of any.
+   */
+  staleStatus: string | undefined
   private readonly predicate: ClusterPredicate
   /** The kind and the name, with which an error begins. */
   private readonly label: string
@@ -85,12 +91,43 @@ export class Condition extends Reads {
       this.readsClock = idle.clockReads !== clockReads
       // A result that is true only because the object was deleted is retried, since the object may be recreated.
       const result = value && (this.kind === 'always' || !this.isVacuous)
+      if (this.kind === 'eventually') this.staleStatus = result ? this.findStaleStatus() : undefined
+      else if (this.kind === 'always' && result) this.staleStatus ??= this.findStaleStatus()
       onResult(result)
       this.wasTrue ||= result === true
     }
     const { evaluatedRevision: revision } = this
     this.evaluatedRevision = cluster.revision
     cluster.reader.readEachRevisionAfter(this.readsObjects ? revision : Infinity, evaluateOnce)
+  }
+
+  /** A condition that reads the pods of a workload beside its status sees the difference, and may be testing just that. */
+  private findStaleStatus(): string | undefined {
+    const fields = this.readsObjects ? StaleFields.find(this.cluster) : undefined
+    if (fields === undefined || this.readsViewPods) return undefined
+    const { lastAttempt } = this
+    const problem = this.findDecisiveStaleField(fields)
+    this.lastAttempt = lastAttempt
+    return problem
+  }
+
+  /** Returns why a status is stale, if the last evaluation was true, but would not have been with the actual values. */
+  private findDecisiveStaleField(fields: StaleFields): string | undefined {
+    let problem: string | undefined
+    const correct = (stale: StaleField | undefined, value: unknown): unknown => {
+      problem ??= stale?.problem
+      return stale === undefined ? value : stale.actual
+    }
+    const replaceFieldRead = ({ target, field, value }: FieldRead) =>
+      correct(fields.findInRead({ ...target, field, value }), value)
+    const isStillTrue = this.repeatEvaluation({
+      replaceFieldRead,
+      replaceField: (object, field, value) => correct(fields.findInView(object, field, value), value),
+      replaceData: (data, actorId) => (actorId === undefined ? fields.intercept(data as ApiObject, correct) : data),
+    })
+    // A condition that takes time cannot be repeated, so any stale field counts that it has read from a view.
+    if (isStillTrue === undefined) for (const read of this.fields) replaceFieldRead(read)
+    return isStillTrue ? undefined : problem
   }
 
   /**
@@ -157,7 +194,7 @@ export class Condition extends Reads {
     if (!this.readsObjects) return undefined
     // A silent controller manager counts only for a status that it maintains. `findProblem(true)` includes that case.
     const problem = freshness.findProblem(this.readsControlledStatus)
-    if (problem === undefined) return findStoppedController(this.cluster, () => this.listStatusKinds())
+    if (problem === undefined) return this.staleStatus
     if (!this.readsViewPods) return problem
     const arePodsStaleToo = freshness.findProblem(false) !== undefined
     return arePodsStaleToo

@@ -1,54 +1,123 @@
 /**
- * Finds out whether a fault has stopped a single controller on which a status depends. The controller manager goes on
- * renewing its Lease meanwhile, so `StatusFreshness` does not notice that.
+ * Finds the stale fields of an object: those whose controller is not running, and that disagree with what they
+ * summarize. After `faults.stop('replicaset-controller')`, for example, a Deployment's `available` can be trusted until
+ * one of its pods is gone. See docs/decisions/0111-a-status-is-stale-when-it-is-wrong.md.
  */
 
+import { formatObjectId } from '#api/assumptions/assumption'
+import { findResourceByAlias } from '#api/schema/schema'
+import { resolveFeatures } from '#api/versions/features'
+import type { ApiObject } from '#protocol/objects'
+import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
 import type { Cluster } from '#runtime/cluster/cluster'
-import { SILENT_NODE_MS } from '#runtime/cluster/waits/waiting'
-import { findController, isLeader, listInstances } from '#runtime/cluster-state/names/component-instances'
-import { getRole } from '#runtime/cluster-state/names/component-name'
+import { findController } from '#runtime/cluster-state/names/component-instances'
+import type { ObjectRead } from '#runtime/cluster-state/queries/reads'
+import { listCurrentControlPlanes } from '#runtime/cluster-state/topology/control-planes'
 import { listScheduledFaults } from '#runtime/faults/schedule'
+import { SUMMARIZED_KINDS } from './actual-status.ts'
 
-/** The kinds whose status each controller keeps current. A Deployment adds up the statuses of its ReplicaSets. */
-const KINDS_BY_CONTROLLER: Readonly<Record<string, readonly string[]>> = {
-  'cronjob-controller': ['CronJob'],
-  'daemonset-controller': ['DaemonSet'],
-  'deployment-controller': ['Deployment'],
-  'disruption-controller': ['PodDisruptionBudget'],
-  'horizontal-pod-autoscaler-controller': ['HorizontalPodAutoscaler'],
-  'job-controller': ['Job'],
-  'persistentvolume-binder-controller': ['PersistentVolume', 'PersistentVolumeClaim'],
-  'replicaset-controller': ['ReplicaSet', 'Deployment'],
-  'replicationcontroller-controller': ['ReplicationController'],
-  'resourcequota-controller': ['ResourceQuota'],
-  'statefulset-controller': ['StatefulSet'],
+export interface StaleField {
+  /** The value that the controller would write. */
+  readonly actual: unknown
+  /** Names the controller, the object and the field. */
+  readonly problem: string
 }
 
-/**
- * Returns why a status is stale, if its controller is stopped.
- *
- * @param listStatusKinds Lists the kinds whose status was read. It is called only if a controller is stopped.
- */
-export function findStoppedController(
-  cluster: Cluster,
-  listStatusKinds: () => ReadonlySet<string>,
-): string | undefined {
-  const stopped = listStoppedControllers(cluster)
-  if (stopped.length === 0) return undefined
-  const kinds = listStatusKinds()
-  const controller = stopped.find((role) => KINDS_BY_CONTROLLER[role]?.some((kind) => kinds.has(kind)))
-  return controller && `${controller} is stopped, so the status is stale`
-}
+const CONTROLLERS = [...new Set([...SUMMARIZED_KINDS.values()].flatMap(({ controllers }) => controllers))]
 
-/** As with a silent controller manager, a short outage does not count. Nor does a stop on a host that stands by. */
-function listStoppedControllers({ system, clock }: Cluster): string[] {
-  const addresses = listScheduledFaults(system).flatMap(({ fault, status, startedAtMs = Infinity }) => {
-    const hasLasted = status === 'active' && clock.now - startedAtMs >= SILENT_NODE_MS
-    return fault.kind === 'stop' && hasLasted ? listInstances(system, fault.process) : []
-  })
-  const isOfLeader = (address: string): boolean => {
-    const controller = findController(system, address)
-    return controller !== undefined && isLeader(system, controller.manager)
+/** The fields that are outside the `status` of their objects. */
+const TOP_LEVEL_FIELDS = ['subsets', 'endpoints']
+
+/** Compares objects with the present state. Time must not pass while an instance is used. */
+export class StaleFields {
+  private readonly cluster: Cluster
+  private readonly stopped: readonly string[]
+  private readonly known = new Map<ApiObject, ReadonlyMap<string, StaleField>>()
+
+  /**
+   * Returns undefined unless a controller is down during a fault of the test. A random fault alone does not count,
+   * because the test cannot foresee it, and it ends by itself.
+   */
+  static find(cluster: Cluster): StaleFields | undefined {
+    const { system } = cluster
+    const hasFault = listScheduledFaults(system).some(({ owner, status }) => owner === 'script' && status === 'active')
+    if (!hasFault) return undefined
+    const hosts = listCurrentControlPlanes(system, cluster.options)
+    const isWorking = (address: string): boolean => {
+      const process = system.incarnation(address)?.process
+      return process !== undefined && !system.internals.paused.has(process)
+    }
+    const stopped = CONTROLLERS.filter((role) => {
+      const addresses = hosts.map((host) => `${role}/${host}`)
+      return !addresses.some(isWorking) && addresses.some((address) => findController(system, address))
+    })
+    return stopped.length === 0 ? undefined : new StaleFields(cluster, stopped)
   }
-  return addresses.filter(isOfLeader).map(getRole)
+
+  private constructor(cluster: Cluster, stopped: readonly string[]) {
+    this.cluster = cluster
+    this.stopped = stopped
+  }
+
+  /** Checks a field of the view of `object`, such as `available`, that has given `value`. */
+  findInView(object: ApiObject, field: string, value: unknown): StaleField | undefined {
+    const stale = this.list(object).get(field)
+    // The view of a CronJob gives the length of its list `active`.
+    const isLength = typeof value === 'number' && Array.isArray(stale?.actual)
+    return isLength ? { ...stale, actual: stale.actual.length } : stale
+  }
+
+  /** Like `findInView`, for a read that only names its object. */
+  findInRead({ resource, namespace, name, field, value }: ObjectRead): StaleField | undefined {
+    const { reader } = this.cluster
+    const object = withoutReportingReads(() => {
+      const info = findResourceByAlias(reader.profile, resource)
+      return info === undefined || name === undefined ? undefined : reader.find(info, name, namespace)
+    })
+    return object && this.findInView(object, field, value)
+  }
+
+  /** Returns an API object, or a copy of it whose stale fields give the result of `read`. */
+  intercept(object: ApiObject, read: (stale: StaleField, stored: unknown) => unknown): ApiObject {
+    const fields = this.list(object)
+    if (fields.size === 0) return object
+    const { status } = object as { readonly status?: object }
+    const copy = { ...object, ...(status && { status: { ...status } }) }
+    for (const [field, stale] of fields) {
+      const holder = TOP_LEVEL_FIELDS.includes(field) ? copy : copy.status
+      if (holder === undefined) continue
+      const stored = Reflect.get(holder, field)
+      Object.defineProperty(holder, field, { get: () => read(stale, stored), enumerable: field in holder })
+    }
+    return copy
+  }
+
+  private list(object: ApiObject): ReadonlyMap<string, StaleField> {
+    const fields = this.known.get(object) ?? this.compare(object)
+    this.known.set(object, fields)
+    return fields
+  }
+
+  private compare(object: ApiObject): ReadonlyMap<string, StaleField> {
+    const fields = new Map<string, StaleField>()
+    const kind = SUMMARIZED_KINDS.get(object.kind)
+    const controller = kind?.controllers.find((role) => this.stopped.includes(role))
+    if (kind === undefined || controller === undefined || isCustomResource(object)) return fields
+    const { reader, options, system } = this.cluster
+    const source = { reader, features: resolveFeatures(options), clockMs: system.options.epochMs + system.now }
+    const comparison = withoutReportingReads(() => kind.compare(object as never, source))
+    const id = formatObjectId(object.kind, object.metadata)
+    for (const [field, { stored, actual }] of Object.entries(comparison)) {
+      if (stored === actual) continue
+      const isShort = typeof actual !== 'object' && actual !== undefined
+      const difference = isShort ? `is ${stored}, but would be ${actual}` : 'is out of date'
+      const problem = `${controller} is not running, so the status is stale: \`${field}\` of ${id} ${difference}`
+      fields.set(field, { actual, problem })
+    }
+    return fields
+  }
 }
+
+/** A custom resource may have a kind such as `Service` too. */
+const isCustomResource = ({ apiVersion }: ApiObject): boolean =>
+  apiVersion.includes('.') && !apiVersion.startsWith('discovery.k8s.io/')

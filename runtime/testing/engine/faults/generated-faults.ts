@@ -38,11 +38,17 @@ const RECENT_MS = 60_000
 
 type TimedFault = Fault & { readonly start: number }
 
-/** Whether a fault has sent its commands, as `fail-launch` does long before any launch fails. */
+/**
+ * Whether a fault may have changed the run's timing without firing. `fail-launch` sends its commands long before any
+ * launch fails, and `hold-watch` also holds bookmarks.
+ */
 function hasAppliedEffects({ fault, startedAtMs }: FaultState): boolean {
   const { plan, interceptor } = getFaultBehaviour(fault)
-  return startedAtMs !== undefined && plan !== undefined && interceptor === undefined
+  if (startedAtMs === undefined) return false
+  return interceptor === undefined ? plan !== undefined : interceptor.countsEvent !== undefined
 }
+
+const isNeededForReplay = (state: FaultState): boolean => hasTakenEffect(state) || hasAppliedEffects(state)
 
 export class GeneratedFaults {
   private readonly cluster: Cluster
@@ -104,7 +110,12 @@ export class GeneratedFaults {
    * an actor what to fail, because both can change the run's timing.
    */
   listFaultsForReplay(): readonly Fault[] {
-    return this.handles.filter((handle) => hasTakenEffect(handle) || hasAppliedEffects(handle)).map(nameChosenPods)
+    return this.handles.filter(isNeededForReplay).map(nameChosenPods)
+  }
+
+  /** Returns the positions in `listFaultsForReplay` of the faults that it includes only for their timing. */
+  listUnfiredPositions(): number[] {
+    return this.handles.filter(isNeededForReplay).flatMap((handle, i) => (hasTakenEffect(handle) ? [] : i))
   }
 
   /** Returns a hint for a failed assertion or command, if a fault acted shortly before it and may be its cause. */

@@ -1,23 +1,31 @@
 /**
  * Warns of a misspelt label selector in the user's code, in `fromWatch` or `client.list`. Such code may rightly select
  * something that a test never creates, so an empty list is not enough: no object has ever had the label, and some object
- * has had one that differs by a slip, as `app=web` differs from `app=wbe`.
+ * has had one that differs by a slip, as `app=web` differs from `app=wbe`. The node in a field selector is checked too.
  */
 
 import { findResourceByName } from '#api/schema/schema'
 import type { ObjectQuery } from '#runtime/cluster-state/diagnosis/missed-changes'
+import { findSelectedNode } from '#runtime/cluster-state/names/impossible-fields'
 import type { CoverageCheck } from '../coverage/names.ts'
 import type { RunContext } from '../run-context.ts'
 
 export class CodeSelectors {
   private readonly selectors = new Map<string, { readonly resource: string; readonly labelSelector: string }>()
+  private readonly nodes = new Set<string>()
 
   /** Notes a list or a watch that has found no object. */
-  onEmptyList({ resource, labelSelector }: ObjectQuery): void {
+  onEmptyList({ resource, labelSelector, fieldSelector }: ObjectQuery): void {
+    const node = findSelectedNode(fieldSelector)
+    if (node !== undefined) this.nodes.add(node)
     if (labelSelector) this.selectors.set(`${resource} ${labelSelector}`, { resource, labelSelector })
   }
 
-  check({ cluster, names }: RunContext): CoverageCheck[] {
+  check(run: RunContext): CoverageCheck[] {
+    return [...this.checkLabels(run), ...[...this.nodes].map((node) => run.names.checkSelectedNode(node))]
+  }
+
+  private checkLabels({ cluster, names }: RunContext): CoverageCheck[] {
     const labelsByResource = new Map<string, Set<string>>()
     const listLabels = (resource: string): Set<string> => {
       const info = findResourceByName(cluster.reader.profile, resource)

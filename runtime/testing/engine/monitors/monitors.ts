@@ -38,7 +38,11 @@ function observeUserCode(run: RunContext): UserCodeMonitor {
 }
 
 /** Requires each object and actor that the test asks for to have existed. "`wbe` has no restarts" proves nothing. */
-export const monitorQueriedNames = (run: RunContext): Monitor => requireAtEnd(run, () => run.names.checkQueries())
+export const monitorQueriedNames = (run: RunContext): Monitor =>
+  requireAtEnd(run, () => [
+    ...run.names.checkQueries(),
+    ...[...run.cluster.kubectl.runner.selectedNodes].map((node) => run.names.checkSelectedNode(node)),
+  ])
 
 /** Requires each of the test's faults, webhook functions, stubs and container profiles to have matched something. */
 export const monitorDeclarations = (run: RunContext): Monitor => requireAtEnd(run, () => run.names.checkDeclarations())

@@ -50,7 +50,7 @@ export class AssertedLists {
     }
   }
 
-  /** Notes a list that the script has searched or printed. `exists` is left out, because it asserts that there is nothing. */
+  /** Notes a list that the script has searched or printed. `exists` and `kubectl get -n` may assert that there is nothing. */
   onSearch({ resource, namespace, field, value, isExistenceTest }: ObjectRead): void {
     if (field !== 'items' || namespace === undefined || !Array.isArray(value)) return
     const key = `${resource}/${namespace}`

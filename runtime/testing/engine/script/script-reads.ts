@@ -76,11 +76,7 @@ export class ScriptReads implements ObjectReadListener {
     const { system, reader } = run.cluster
     this.run = run
     this.lists = new AssertedLists(run)
-    this.statuses = new AssertedStatuses(
-      run,
-      () => this.lists.assertionCount,
-      (read) => readAgain(run.cluster, read),
-    )
+    this.statuses = new AssertedStatuses(run, () => this.lists.assertionCount)
     this.stop = addScriptListener(system, this)
     const stopObserving = observeActions(run.cluster, () => {
       const traffic = listTrafficGenerators(system).map((each) => [each, readTrafficContext(system, each)] as const)
@@ -99,6 +95,10 @@ export class ScriptReads implements ObjectReadListener {
 
   onFieldRead({ target: { resource, namespace, name, sources }, field, value }: FieldRead): void {
     this.onObjectRead({ resource, namespace, name, field, value, sources })
+  }
+
+  watchObject(object: ApiObject): ApiObject {
+    return this.statuses.watchObject(object)
   }
 
   onOtherRead(id: string, describe: () => string): void {
@@ -126,7 +126,7 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   /** Logs a command or a request whose result the script has seen, and the objects that this result came from. */
-  onCall({ startMs, description, targets, showsTargets, failedIp }: CallRead): void {
+  onCall({ startMs, description, targets, showsTargets, coversNamedNamespace, failedIp }: CallRead): void {
     // The time that a read itself takes does not count, so a script can make several requests and then compare them.
     if (this.readAtMs === startMs) this.readAtMs = this.run.cluster.clock.now
     if (failedIp !== undefined) this.addService(failedIp)
@@ -136,7 +136,8 @@ export class ScriptReads implements ObjectReadListener {
     const sources = targets.map((target) => this.addSource(target))
     // A command such as `kubectl describe` also makes lists that the script has not asked for.
     const [only] = sources
-    if (showsTargets && sources.length === 1 && only !== undefined) this.lists.onSearch(only)
+    if (showsTargets && sources.length === 1 && only !== undefined)
+      this.lists.onSearch({ ...only, isExistenceTest: coversNamedNamespace === true })
     if (!showsTargets) this.onOtherRead(description, () => description)
   }
 

@@ -384,7 +384,8 @@ export class EventuallyCondition {
   }
 
   private readsStaleStatus(freshness: StatusFreshness): boolean {
-    return this.condition.readsObjects && freshness.isStale
+    const { readsObjects, staleStatus } = this.condition
+    return (readsObjects && freshness.isStale) || staleStatus !== undefined
   }
 
   private createStaleStatusError(freshness: StatusFreshness): RunEndedError {

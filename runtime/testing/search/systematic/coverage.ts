@@ -22,6 +22,7 @@ import {
   createDiagnostic,
   createWarning,
   type Diagnostic,
+  selectFiredFaults,
   toInconclusiveReason,
   type Verdict,
   type Warning,
@@ -143,7 +144,8 @@ export function summarizeSearch(
       kind === undefined || (fault !== undefined && getSystematicKind(fault) === kind)
     // A run has tested its faults only if all have fired, and its final state could be judged.
     const fired = withFaults(depth).filter(
-      (each) => each.result.faults.length === depth && !isFinalStateUncompared(each) && !each.result.skipReason,
+      (each) =>
+        selectFiredFaults(each.result).length === depth && !isFinalStateUncompared(each) && !each.result.skipReason,
     )
     return {
       run: fired.filter(({ result }) => matches(result.faults.at(-1))).length,
@@ -242,7 +244,7 @@ const countAcceptedRuns = (entries: readonly AcceptedFinding[], results: readonl
   entries.map((entry, i) => ({ ...entry, runs: results.filter(({ found }) => found?.accepted?.includes(i)).length }))
 
 function describeUncoveredRuns(results: readonly WriteResult[]): readonly string[] {
-  const fired = results.filter((each) => each.result.faults.length >= countFaults(each))
+  const fired = results.filter((each) => selectFiredFaults(each.result).length >= countFaults(each))
   const skipReasons = fired.flatMap(({ result }) => result.skipReason ?? [])
   const bySkipReason = groupBy(skipReasons.sort(), (reason) => reason)
   const counts = {

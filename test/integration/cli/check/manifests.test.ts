@@ -230,3 +230,32 @@ test.each([
   expect(result).toMatchObject({ code, out: expect.stringMatching(output) })
   expect(/<(error|failure)/.test(readFileSync(xml, 'utf8'))).toBe(level === 'fail')
 })
+
+const IDLE_DEPLOYMENT = WEB_DEPLOYMENT_YAML.replaceAll('web', 'idle').replace('replicas: 2', 'replicas: 0')
+
+test.each([
+  ['untested-object', `${WEB_DEPLOYMENT_YAML}\n---\n${IDLE_DEPLOYMENT}`, ''],
+  ['unused-profile', WEB_DEPLOYMENT_YAML, 'images: [{ image: redis, readyAfter: 1s }]'],
+])('the warning %s fails the check only if the config file says so', async (id, manifests, options) => {
+  const run = (level: string) => {
+    const config = write('levels.yaml', `nodes: 1\nwarnings: { ${id}: ${level} }\n${options}`)
+    return check(write(`${id}.yaml`, manifests), '--config', config, '--experiment', 'deploy')
+  }
+  expect(await run('fail')).toMatchObject({ code: 1, out: expect.stringContaining(`makes ${id}`) })
+  expect(await run('warn')).toMatchObject({ code: 0 })
+})
+
+test.each([
+  ['', 1],
+  ['check: { failOn: error }', 0],
+])(
+  'if every warning is to fail, a finding that is a warning does too, unless failOn differs (%j)',
+  async (more, code) => {
+    const pod = `{ containers: [{ name: web, image: nginx, resources: { requests: { memory: 256m } } }] }`
+    const template = `{ metadata: { labels: { app: web } }, spec: ${pod} }`
+    const manifest = `{ apiVersion: apps/v1, kind: Deployment, metadata: { name: web }, spec: { selector: { matchLabels: { app: web } }, template: ${template} } }`
+    const config = write('all-fail.yaml', `nodes: 1\nwarnings: { '*': fail }\n${more}`)
+    const result = await check(write('millibytes.yaml', manifest), '--config', config, '--experiment', 'deploy')
+    expect(result).toMatchObject({ code, out: expect.stringContaining('[api-warning]') })
+  },
+)

@@ -17,7 +17,10 @@ test.each([
   ['kubelet', /data-machine="pod-worker".*>one for each pod</s],
   ['deployment-controller', />Scale up new</],
   ['deployment-controller --format mermaid', /Scale up new/],
-  ['deployment-controller --statechart --format mermaid', /rolling »/],
+  ['deployment --statechart --format mermaid', /rolling »/],
+  ['deployment-controller --statechart --format json', /^{\s+"id": "deployment-controller",/],
+  ['job-controller/cp-1 --statechart --format json', /^{\s+"id": "job-controller",/],
+  ['hpa-controller --statechart --format json', /^{\s+"id": "horizontal-pod-autoscaler-controller",/],
   ['deployment-controller --format json', /^{\s+"id": "deployment",/],
   ['ttl-controller --format html', />Annotate the Node<.*>deciding</s],
   ['work-queue', />Run the queue</],
@@ -174,6 +177,11 @@ test.each([
   const warned = { code: 0, err: expect.stringMatching(warning) }
   expect(await draw(`${file} --timeline`)).toMatchObject({ ...warned, out: expect.stringContaining(`${outcome}: `) })
   expect(await runCliCommand(whyCommand(), 'node/node-1', file)).toMatchObject(warned)
+})
+
+test("the statechart of a controller points to the machine that does the controller's work", async () => {
+  const { err } = await draw('job-controller --statechart --format json')
+  expect(err).toBe('To see what job-controller does with one object, draw job.\n')
 })
 
 test("the machine that has a kind's name points to the lifecycle of that kind", async () => {

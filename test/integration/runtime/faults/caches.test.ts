@@ -63,7 +63,10 @@ test.each(['stale-cache', 'missed-event'] as const)('%s counts as injected only 
   expect(fault.injected).toBe(0)
   applyNamespace(cluster, 'a')
   cluster.run('1s')
-  expect([fault.injected, cluster.faults.inject({ kind, address: REFLECTOR }).injected]).toEqual([1, 1])
+  const second = cluster.faults.inject({ kind, address: REFLECTOR })
+  expect([fault.injected, second.injected]).toEqual([1, 0])
+  fault.stop()
+  expect(second.injected).toBe(1)
 })
 
 test("stale-cache counts the changes for an API server, and those for the server's own informers", () => {

@@ -533,7 +533,7 @@ describe('random faults', () => {
       always('web exists', (c) => c.deployment('web').object !== undefined)
       run('1m')
     })
-    expect(checkScenario(quiet, { faults, every: '5s', seeds: 1 }).status).toBe(status)
+    expect(checkScenario(quiet, { faults, every: '5s', seeds: 2 }).status).toBe(status)
   })
   test('spare the add-ons, and ask for a workload if there is none', () => {
     const empty = scenario('empty', { nodes: 1, ingress: true }, ({ always, run }) => {

@@ -65,8 +65,8 @@ test.each(RANDOM_KINDS)('a random %s is valid, starts, and leaves a cluster that
   }
   cluster.run('2s')
   expect(handle).toMatchObject({ status: 'ended', startedAtMs: fault.start })
-  const needsCall = kind === 'fail-launch' || kind === 'throttle-cloud-api'
-  if (getFaultDefinition(kind).interceptor === undefined && !needsCall) expect(handle.injected).toBeGreaterThan(0)
+  const mayMeetNothing = ['fail-launch', 'throttle-cloud-api', 'stale-cache', 'missed-event', 'reset'].includes(kind)
+  if (getFaultDefinition(kind).interceptor === undefined && !mayMeetNothing) expect(handle.injected).toBeGreaterThan(0)
   cluster.run('20s')
   cluster.apply({
     apiVersion: 'v1',

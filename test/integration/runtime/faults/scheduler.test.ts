@@ -95,7 +95,8 @@ describe.each([
     create('a')
     first.stop()
     create('c')
-    expect([open, later, first.injected, second.injected]).toEqual([[], [], 2, 2])
+    // Each fault counts the events that it has held, for two watches.
+    expect([open, later, first.injected, second.injected]).toEqual([[], [], 4, 6])
     second.stop()
     cluster.run(50)
     expect([open, later]).toEqual([[...'bac'], [...'bac']])

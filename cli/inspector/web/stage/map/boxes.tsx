@@ -1,4 +1,5 @@
 /** The boxes of the Map. Pods are shown as the API reports them. */
+import type { ComponentChildren } from 'preact'
 import { memo } from 'preact/compat'
 import { getLoadBalancerAddress } from '#machines/cloud/provider/messages'
 import type { Application } from '#runtime/inspection/application/types'
@@ -50,6 +51,8 @@ export function ComponentBox({ process, trace, step, flow, selection, select }: 
   const isFailing = looksFine && hasFailingRequests(trace, address, step)
   const selected = selection.component ?? selection.actor
   const owner = selected && trace.isCluster ? trace.actors[trace.findActor(selected, step)] : undefined
+  // A cloud load balancer runs in the process of the cloud API, but has a box of its own.
+  const selectedBox = owner && owner.machine !== 'cloud-load-balancer' ? getBoxAddress(owner) : selected
   return (
     <ComponentButton
       {...getArrowTargetAttributes(flow, address, isInstalled(trace, process, step) ? 'chip' : 'chip absent')}
@@ -57,7 +60,7 @@ export function ComponentBox({ process, trace, step, flow, selection, select }: 
       health={status.health}
       state={status.problem ?? status.label}
       description={`${address}: ${formatStatus(status)}${isFailing ? ', a request failed' : ''}`}
-      isSelected={address === (owner ? getBoxAddress(owner) : selected)}
+      isSelected={address === selectedBox}
     />
   )
 }
@@ -90,7 +93,7 @@ const ComponentButton = memo((props: ComponentButtonProps) => (
   </button>
 ))
 
-export function LoadBalancerBox({ service, trace, step, flow, select }: MapProps & { service: string }) {
+export function LoadBalancerBox({ service, trace, step, flow, selection, select }: MapProps & { service: string }) {
   const view = findAtStep(trace.topologies, step)?.loadBalancers?.find((each) => each.service === service)
   const actor = getLoadBalancerAddress(service)
   const targets = Object.entries(view?.nodes ?? {})
@@ -100,6 +103,7 @@ export function LoadBalancerBox({ service, trace, step, flow, select }: MapProps
       {...getArrowTargetAttributes(flow, actor, view ? 'chip' : 'chip absent')}
       data-health={healthy.length < Math.max(1, targets.length) ? 'degraded' : 'healthy'}
       title={[view?.address, ...targets.map(([node, health]) => `${node}: ${health}`)].join('\n')}
+      aria-current={actor === (selection.component ?? selection.actor)}
       onClick={() => select(showActor(actor))}
     >
       <b>load balancer {service.replace('default/', '')}</b>{' '}
@@ -115,9 +119,11 @@ type PodsProps = MapProps & {
   /** The number of pods to leave room for. */
   readonly slotCount: number
   readonly showsNames: boolean
+  /** What follows the pods. */
+  readonly children?: ComponentChildren
 }
 
-export function Pods({ trace, pods, slotCount, showsNames, flow, selection, select }: PodsProps) {
+export function Pods({ trace, pods, slotCount, showsNames, flow, selection, select, children }: PodsProps) {
   const limit = Math.min(slotCount, MAX_PODS_PER_ROW)
   const isHealthy = ({ severity }: PodSummary) => Number(SEVERITY_CLASSES[severity] === 'good')
   const shown = pods.length > limit ? pods.toSorted((a, b) => isHealthy(a) - isHealthy(b)).slice(0, limit) : pods
@@ -136,6 +142,7 @@ export function Pods({ trace, pods, slotCount, showsNames, flow, selection, sele
       ))}
       <EmptySlots count={limit - shown.length} />
       {pods.length > limit && <span class="muted">+{pods.length - limit}</span>}
+      {children}
     </div>
   )
 }

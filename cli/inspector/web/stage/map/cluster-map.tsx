@@ -25,6 +25,8 @@ const MAX_NAMED_UNSCHEDULED_PODS = 2
 const MAX_UNSCHEDULED_DOTS = 16
 /** The height that the rows leave for the application: one line of boxes, or a graph that branches. */
 const APPLICATION_HEIGHT_PX = { line: 56, graph: 220 }
+/** The notice of failed requests, which would otherwise cover the boxes, and the warning that a box then often has. */
+const NOTICE_HEIGHT_PX = 44
 
 /** Rates the STATUS of a node. */
 export function getStatusClass(status: string): string {
@@ -42,6 +44,7 @@ export function ClusterMap(props: MapProps) {
   const [showsPlumbing, setShowsPlumbing] = useState(false)
   const plan = useMemo(() => planMap(trace, showsPlumbing), [trace, trace.steps.length, showsPlumbing])
   const applicationPx = useMemo(() => estimateApplicationHeight(trace), [plan])
+  const hasFailedRequests = useMemo(() => trace.trafficResults.some(({ failure }) => failure !== undefined), [plan])
   const summaries = new Map(summarizeHosts(trace, step).map((host) => [host.name, host]))
   const hosts = plan.rows.map((row) => selectHost(row, step))
   const listHosts = (role: HostPlan['role']) => hosts.filter((host) => host.role === role)
@@ -53,7 +56,8 @@ export function ClusterMap(props: MapProps) {
     nodeCount: nodes.length,
     // Whoever unfolds the plumbing wants to read it, and accepts scrolling.
     reservedPx: showsPlumbing ? -Infinity : applicationPx,
-    content: hosts.map(({ podCount, extras }) => `${podCount} ${extras.length}`).join(),
+    noticePx: hasFailedRequests ? NOTICE_HEIGHT_PX : 0,
+    content: hosts.map((host) => `${host.podCount} ${host.extras.length} ${host.hasFailedRequests}`).join(),
   })
   const listPods = (host: string) =>
     (summaries.get(host)?.pods ?? []).filter(({ isSystem }) => showsPlumbing || !isSystem)
@@ -65,13 +69,19 @@ export function ClusterMap(props: MapProps) {
       summary={summaries.get(host.name)}
       loadBalancers={host.name === CLOUD_HOST ? plan.loadBalancers : []}
     >
-      {host.podCount > 0 && (
+      {(host.podCount > 0 || host.hasFailedRequests) && (
         <Pods
           {...props}
           pods={listPods(host.name)}
           slotCount={host.podCount}
           showsNames={density === 'names' || density === 'columns'}
-        />
+        >
+          {host.hasFailedRequests && (
+            <span class="badge-slot">
+              <FailureBadge {...props} place={`nodes//${host.name}`} />
+            </span>
+          )}
+        </Pods>
       )}
     </HostRow>
   )
@@ -245,7 +255,6 @@ function HostRow(props: HostRowProps) {
           ))}
         </div>
       )}
-      <FailureBadge {...props} place={key} />
     </section>
   )
 }

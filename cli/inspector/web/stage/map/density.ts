@@ -18,6 +18,8 @@ interface DensityOptions {
   readonly nodeCount: number
   /** The height to leave free below the rows. */
   readonly reservedPx: number
+  /** The further height to leave free, unless that would cost the pods their names. */
+  readonly noticePx: number
   /** The width that the line of a pod needs. */
   readonly podWidthPx: number
   /** Changes whenever the rows need other room. */
@@ -32,7 +34,7 @@ interface Arrangement {
 
 /** Returns the most detailed arrangement in which `rows` fits into the Map's viewport. */
 export function useDensity(rows: RefObject<HTMLElement | null>, options: DensityOptions): Arrangement {
-  const { nodeCount, reservedPx, podWidthPx, content } = options
+  const { nodeCount, reservedPx, noticePx, podWidthPx, content } = options
   const [size, setSize] = useState('')
   const [chosen, setChosen] = useState<Arrangement & { readonly key: string }>()
   const getViewport = () => rows.current?.closest('.map-viewport') as HTMLElement
@@ -43,7 +45,7 @@ export function useDensity(rows: RefObject<HTMLElement | null>, options: Density
       box: 'border-box',
     })
   }, [])
-  const key = `${size} ${reservedPx} ${podWidthPx} ${content}`
+  const key = `${size} ${reservedPx} ${noticePx} ${podWidthPx} ${content}`
   const first: Density = nodeCount > MAX_ROWS ? 'tiles' : 'names'
   const { density, hasPodsBelow } = chosen?.key === key ? chosen : { density: first, hasPodsBelow: false }
   useLayoutEffect(() => {
@@ -52,7 +54,8 @@ export function useDensity(rows: RefObject<HTMLElement | null>, options: Density
       setChosen({ key, density, hasPodsBelow: true })
       return
     }
-    if ((rows.current?.offsetHeight ?? 0) + reservedPx <= getViewport().offsetHeight) return
+    const freePx = density === 'names' ? reservedPx + noticePx : reservedPx
+    if ((rows.current?.offsetHeight ?? 0) + freePx <= getViewport().offsetHeight) return
     if (density === 'names') setChosen({ key, density: 'columns', hasPodsBelow })
     if (density === 'columns') setChosen({ key, density: 'dots', hasPodsBelow: false })
     if (density === 'dots' && nodeCount > MAX_SCROLLED_ROWS) setChosen({ key, density: 'tiles', hasPodsBelow: false })

@@ -22,6 +22,7 @@ import {
   NODE_PROGRAMS,
   type TracedProcess,
 } from '#runtime/inspection/summaries/processes'
+import { findKeyOfObjectId } from '#runtime/inspection/trace/object-reference'
 import { listLives, parseRevision } from '#runtime/inspection/trace/objects'
 import type { ClusterTrace, ObjectRevision } from '#runtime/inspection/trace/trace'
 import { getPodName } from './pod-marks.tsx'
@@ -42,6 +43,8 @@ export interface HostPlan {
   readonly podCount: number
   /** Whether the host is ever anything but a ready Node. */
   readonly hasTrouble: boolean
+  /** Whether a request ever fails at this node, so that the row needs room for their count. */
+  readonly hasFailedRequests: boolean
   readonly placement: string | undefined
   /** The step at which the host is added, or 0. */
   readonly firstStep: number
@@ -137,6 +140,7 @@ export function selectHost(row: RowPlan, step: number): HostPlan {
     ...(row.findLast(({ firstStep }) => firstStep <= step) ?? row[0]),
     podCount: Math.max(...row.map(({ podCount }) => podCount)),
     hasTrouble: row.some(({ hasTrouble }) => hasTrouble),
+    hasFailedRequests: row.some(({ hasFailedRequests }) => hasFailedRequests),
   }
 }
 
@@ -156,6 +160,8 @@ export function planMap(trace: ClusterTrace, showsPlumbing: boolean): MapPlan {
       if (isLaunching) launched.add(name)
     }
   const departed = new Set(trace.topologies.at(-1)?.hosts.flatMap(({ name, isRemoved }) => (isRemoved ? name : [])))
+  const failedObjects = new Set(trace.trafficResults.flatMap(({ failure }) => failure?.object ?? []))
+  const failedKeys = new Set([...failedObjects].map((id) => findKeyOfObjectId(trace, id)))
   const names = [...new Set([...processesByHost.keys(), ...lanes.keys(), ...launched])].sort(compareNumberedNames)
   const hosts = names.map((name): HostPlan => {
     const processes = processesByHost.get(name) ?? []
@@ -174,6 +180,7 @@ export function planMap(trace: ClusterTrace, showsPlumbing: boolean): MapPlan {
       extras: processes.filter((process) => !columns.includes(process) && isShown(process)),
       podCount: peaks.get(name) ?? 0,
       hasTrouble: isEverUnhealthy || launched.has(name) || departed.has(name),
+      hasFailedRequests: failedKeys.has(`nodes//${name}`),
       placement: placements.get(name),
       firstStep: firstSteps.get(name) ?? 0,
     }

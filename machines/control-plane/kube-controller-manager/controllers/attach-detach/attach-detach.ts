@@ -7,6 +7,7 @@ import type { InformerSubscription } from '#client/controller/definition'
 import { isSuccessOrNotFound } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import {
   type AttachDetachContext,
   applyCacheChange,
@@ -67,6 +68,17 @@ export const attachDetachControllerMachine = setup({
   id: 'attachdetach-controller',
   description:
     'Compares the volumes that pods need with those that are attached, and starts an operation per difference.',
+  meta: declareWaits<AttachDetachContext>({
+    'next pass': "the attach-detach controller's next pass",
+    'deadline.reached': ({ before }) => {
+      const isUnmountAwaited = before.attached
+        .values()
+        .some(({ isMounted, detachRequestedAt }) => isMounted && detachRequestedAt)
+      return isUnmountAwaited
+        ? 'the time limit for a node to unmount a volume'
+        : "the attach-detach controller's next attempt"
+    },
+  }),
   context: initialContext(
     (input: ControllerInput, clock): AttachDetachContext => ({
       ...input,

@@ -21,6 +21,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import { type ControllerInput, getSharedReflectorAddress, type InformerCacheResponse } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import type { VolumeAttachment } from '#protocol/objects'
 import type { AttachedVolume, OperationFinished, OperationKind } from './actual-state.ts'
 import type { VolumeToAttach } from './desired-state.ts'
@@ -187,6 +188,10 @@ export const attachDetachOperationMachine = setup({
     finished: { type: 'final', entry: ['record attach result on pods', 'notify controller'] },
   },
   meta: {
+    ...declareWaits({
+      'attacher timeout': "a volume's attachment or detachment that timed out",
+      'poll interval': "the attach-detach controller's next check of the volume",
+    }),
     slide: {
       title: 'One operation of the attach/detach controller',
       states: {

@@ -108,6 +108,7 @@ export const tokenCleanerRegistration: ControllerRegistration = defineQueueContr
     serviceAccount: 'token-cleaner',
     resource: 'secrets',
     object: bootstrapTokenMachine.id,
+    requeueReason: 'the expiry of the bootstrap token',
     workers: 1,
     caches: [{ resource: 'secrets' }],
     mapToKeys: (_, { key, previous, current }) => ([previous, current].some(isBootstrapToken) ? [key] : []),

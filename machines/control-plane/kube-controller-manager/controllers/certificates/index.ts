@@ -22,6 +22,7 @@ export const createCsrCleanerRegistration = (resyncPeriodMs: number): Controller
       ...DEFAULTS,
       name: 'certificatesigningrequest-cleaner',
       object: csrCleanupMachine.id,
+      requeueReason: 'the next cleanup of certificate requests',
       resyncPeriodMs,
       // Upstream's first pass finds nothing, because it does not wait for the informer.
       mapToKeys: (_, { key, current }) => [current === undefined ? key : { key, afterMs: 0 }],

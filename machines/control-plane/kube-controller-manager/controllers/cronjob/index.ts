@@ -9,6 +9,7 @@ export const cronJobController: ControllerDefinition = {
   name: 'cronjob',
   resource: 'cronjobs.batch',
   object: 'cronjob',
+  requeueReason: "the CronJob's schedule",
   workers: 5,
   caches: [
     { resource: 'cronjobs.batch' },

@@ -21,6 +21,12 @@ export const daemonSetController: ControllerDefinition = {
   serviceAccount: 'daemon-set-controller',
   resource: DAEMON_SETS_RESOURCE,
   object: 'daemonset',
+  requeueReason: ({ object }) => {
+    const { numberReady = 0, numberAvailable = 0 } = (object as DaemonSet | undefined)?.status ?? {}
+    return numberReady > numberAvailable
+      ? "the DaemonSet's minReadySeconds"
+      : "the DaemonSet's back-off after a failed pod"
+  },
   workers: 2,
   caches: [
     { resource: DAEMON_SETS_RESOURCE },

@@ -16,6 +16,7 @@ export const deploymentController: ControllerDefinition = {
   name: 'deployment',
   resource: 'deployments.apps',
   object: 'deployment',
+  requeueReason: "the Deployment's progressDeadlineSeconds",
   workers: 5,
   maxRetries: 15,
   cancelsObsoleteRequeues: true,

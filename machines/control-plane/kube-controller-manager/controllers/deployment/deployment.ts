@@ -82,7 +82,7 @@ export const deploymentMachine = deploymentSetup.createMachine({
       optional: ['creatingReplicaSet'],
       arrows: {
         'idle > preparing': 'watch event or requeue',
-        'preparing > creatingReplicaSet': 'otherwise',
+        'preparing > creatingReplicaSet': 'otherwise, unless being deleted',
         'creatingReplicaSet > rolling.scalingUpNew': 'rolling update: may add pods',
         'creatingReplicaSet > rolling.scalingDownOld': 'rolling update: may remove pods',
         'preparing > recreating.scalingDownOld': 'Recreate strategy',

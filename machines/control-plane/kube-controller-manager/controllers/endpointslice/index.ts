@@ -25,6 +25,7 @@ export const endpointSliceController: ControllerDefinition = {
   serviceAccount: 'endpointslice-controller',
   resource: 'services',
   object: 'service-slices',
+  requeueReason: "the EndpointSlice controller's batching of changes",
   workers: 5,
   maxRetries: 15,
   caches: [{ resource: 'services' }, { resource: 'pods' }, { resource: 'nodes' }, { resource: SLICES }],

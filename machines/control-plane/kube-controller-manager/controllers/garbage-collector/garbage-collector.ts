@@ -16,6 +16,7 @@ import {
   markWorkQueueKeyDone,
 } from '#client/work-queue'
 import type { InformerInput } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import { dispatchGcAttempts, getBlockingDependentsToDelete, requeueGcAttempt } from './attempts.ts'
 import { type GarbageCollectorContext, type GarbageCollectorEvent, getGcQueueKey } from './context.ts'
 import { resyncResourceMonitors, scheduleNextDiscovery } from './discovery.ts'
@@ -86,7 +87,14 @@ export const createGarbageCollectorMachine = (
   }).createMachine({
     id: 'garbage-collector-controller',
     description: 'Maintains the ownership graph and spawns an actor for each delete or orphan attempt.',
-    meta: WORK_QUEUE_CAUSES,
+    meta: {
+      ...WORK_QUEUE_CAUSES,
+      ...declareWaits({
+        'initial sync timeout': "the garbage collector's wait for its caches",
+        'attempt.due': "the garbage collector's back-off after a failure",
+        'discovery.due': "the garbage collector's next search for new resources",
+      }),
+    },
     context: initialContext((input: InformerInput, clock) => {
       const at = getMonotonicTime(clock)
       return {

@@ -4,12 +4,14 @@ import { call, closeChannel, createActionHelpers, getMonotonicTime } from '#acto
 import { getFeatures } from '#api/versions/features'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import { buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
+import type { ApiRequest } from '#protocol/api'
+import { type Cause, declareCauses } from '#protocol/causes'
 import type { autoscaling } from '#protocol/objects'
 import { getReplicaBounds } from './evaluate.ts'
 import { storeScaleEvent } from './history.ts'
 import { getLongestPolicyPeriodMs } from './limits.ts'
 import { HPA_RESOURCE } from './selector-overlap.ts'
-import { getTimeToHistoryExpiryMs } from './stabilization.ts'
+import { DOWNSCALE_STABILIZATION_SECONDS, getTimeToHistoryExpiryMs } from './stabilization.ts'
 import { setHpaStatus, setLastScaleTime, setObservedGeneration } from './status.ts'
 import {
   EMPTY_SYNC_STATE,
@@ -33,6 +35,28 @@ const HPA_ROUND_MS = 60_000
 
 const getCurrentMetrics = (context: HpaSyncContext): readonly autoscaling.MetricStatus[] =>
   requireHpa(context).status?.currentMetrics ?? []
+
+/** Names the rule that has held a scaling back, as the status of the previous sync reports it. */
+function describeHold(context: HpaSyncContext): Cause | undefined {
+  const direction = (context.desiredReplicas ?? 0) > getCurrentReplicas(context) ? 'Up' : 'Down'
+  const reasons = context.observedAutoscaler?.status?.conditions?.map(({ reason }) => reason) ?? []
+  const rules = requireHpa(context).spec.behavior?.[`scale${direction}`]
+  if (reasons.includes(`Scale${direction}Stabilized`)) {
+    const seconds = rules?.stabilizationWindowSeconds ?? DOWNSCALE_STABILIZATION_SECONDS
+    return { polledFor: "the HPA's stabilization window", polledMs: seconds * 1_000 }
+  }
+  if (!reasons.includes(`Scale${direction}Limit`)) return undefined
+  const periodsMs = rules?.policies?.map(({ periodSeconds }) => periodSeconds * 1_000) ?? []
+  return { polledFor: "the HPA's limit on the rate of scaling", polledMs: Math.max(HPA_SYNC_PERIOD_MS, ...periodsMs) }
+}
+
+export const SCALING_CAUSES = declareCauses<HpaSyncContext>({
+  effect(effect, { after }) {
+    const request = effect.do === 'call' ? (effect.event as ApiRequest) : undefined
+    const isScaling = request?.verb === 'update' && request.subresource === 'scale'
+    return isScaling ? describeHold(after) : undefined
+  },
+})
 
 const scalingActions = {
   'report ScalingDisabled': update((context, _, { at }) => {

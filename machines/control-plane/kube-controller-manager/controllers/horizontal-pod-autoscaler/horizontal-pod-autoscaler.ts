@@ -9,7 +9,7 @@ import { shallowMerge } from '#base/collections/shallow-merge'
 import type { DiscoveredResource } from '#client/discovery'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { hpaActions } from './actions.ts'
+import { hpaActions, SCALING_CAUSES } from './actions.ts'
 import { hpaGuards } from './guards.ts'
 import { EMPTY_HPA_HISTORY } from './history.ts'
 import { createHpaTargetActions, hpaMetricActions, METRIC_CAUSES } from './read-actions.ts'
@@ -173,6 +173,7 @@ export const createHpaMachine = (customKinds: readonly DiscoveredResource[]) =>
       deleted: { entry: 'report object deleted', type: 'final' },
     },
     meta: {
+      ...SCALING_CAUSES,
       slide: {
         title: 'One sync of the HorizontalPodAutoscaler controller',
         states: {

@@ -5,7 +5,7 @@ import { addHpaHistoryEntry, type HpaHistory, type ReplicaRecommendation } from 
 type Behavior = autoscaling.HorizontalPodAutoscalerBehavior
 
 /** The default of `--horizontal-pod-autoscaler-downscale-stabilization`. */
-const DOWNSCALE_STABILIZATION_SECONDS = 300
+export const DOWNSCALE_STABILIZATION_SECONDS = 300
 
 export interface StabilizedRecommendation {
   readonly replicas: number

@@ -3,16 +3,18 @@
  * job_controller.go).
  */
 
-import type { ControllerDefinition, EnqueueRequest } from '#client/controller/definition'
+import type { ControllerDefinition, EndedRequeue, EnqueueRequest } from '#client/controller/definition'
 import { findAdopterKeys, getOwnerKeys } from '#client/controller/owner-keys'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import type { Job, Pod } from '#protocol/objects'
+import { getTimeToActiveDeadlineMs } from './outcome.ts'
 import { JOB_SYNC_BATCH_PERIOD_MS } from './plan.ts'
 
 export const jobController: ControllerDefinition = {
   name: 'job',
   resource: 'jobs.batch',
   object: 'job',
+  requeueReason: describeRequeue,
   workers: 5,
   retries: { baseMs: 1_000, maxMs: 60_000 },
   caches: [{ resource: 'jobs.batch' }, { resource: 'pods', indexes: ['owner'], only: { controlledBy: 'Job' } }],
@@ -23,6 +25,13 @@ export const jobController: ControllerDefinition = {
 }
 /** Delays the sync by one second to batch pod changes and Job status changes (`syncJobBatchPeriod`). */
 const enqueueBatched = (key: string): EnqueueRequest => ({ key, afterMs: JOB_SYNC_BATCH_PERIOD_MS })
+
+function describeRequeue({ object, at, delayMs }: EndedRequeue): string {
+  // Rounding may fire the timer a microsecond early.
+  if (object !== undefined && getTimeToActiveDeadlineMs(object as Job, at + 1) === 0)
+    return "the Job's activeDeadlineSeconds"
+  return delayMs === JOB_SYNC_BATCH_PERIOD_MS ? "the Job controller's batching of changes" : "the Job's back-off"
+}
 
 /** Enqueues a Job immediately when it is created or deleted or its spec changes. */
 const enqueueChangedJob = ({ key, previous, current }: CacheDelta<Job>): EnqueueRequest =>

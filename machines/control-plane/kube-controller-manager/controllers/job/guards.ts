@@ -20,6 +20,7 @@ export const jobGuards = {
     (context) => (requireJob(context).spec.managedBy ?? JOB_CONTROLLER_NAME) !== JOB_CONTROLLER_NAME,
   ),
   ...createClaimingGuards<JobSyncContext>(requireJob),
+  'job is ending with active pods': when(({ outcome, plan }) => outcome !== undefined && plan.surplus.length > 0),
   'success or failure criteria met': when(({ outcome }) => outcome !== undefined),
   'expectations pending or job being deleted': when((context) => !shouldManageJobPods(context)),
   'too many pods': when(({ plan }) => plan.surplus.length > 0),

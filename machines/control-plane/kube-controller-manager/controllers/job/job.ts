@@ -66,10 +66,11 @@ export const jobMachine = setup({
           entry: 'count pods and plan changes',
           always: [
             {
-              guard: 'success or failure criteria met',
+              guard: 'job is ending with active pods',
               target: 'deletingPods',
               description: 'All active pods are deleted, whether the Job failed or succeeded.',
             },
+            { guard: 'success or failure criteria met', target: 'done' },
             {
               guard: 'expectations pending or job being deleted',
               target: 'done',
@@ -204,7 +205,7 @@ export const jobMachine = setup({
         'idle > claimingPods': 'watch event or requeue',
         'claimingPods > creatingPods': 'too few pods',
         'claimingPods > deletingPods': 'too many, or the Job is ending',
-        'claimingPods > trackingFinishedPods': 'enough, or changes are pending',
+        'claimingPods > trackingFinishedPods': 'none to create or delete now',
         'creatingPods > trackingFinishedPods > syncingStatus > idle': '',
         'deletingPods > trackingFinishedPods': '',
       },

@@ -15,6 +15,7 @@ export const namespaceController: ControllerDefinition = {
   name: 'namespace',
   resource: 'namespaces',
   object: 'namespace-deletion',
+  requeueReason: "the namespace controller's next pass",
   workers: 10,
   // Even an empty namespace takes requests for every kind (`startNamespaceController`).
   rateFactors: { perSecond: 20, burst: 100 },

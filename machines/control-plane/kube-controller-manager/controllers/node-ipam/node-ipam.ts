@@ -18,6 +18,7 @@ import {
   stop,
 } from '#actor-model/contract'
 import type { CacheDelta, ControllerInput, InformerCacheChanged, RecordEventMessage } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import type { Node } from '#protocol/objects'
 import { allocateNextCidr, type CidrSet, createCidrSet, occupyCidr, releaseCidr } from './cidr-set.ts'
 import {
@@ -84,6 +85,7 @@ export const createNodeIpamMachine = ({ range, bits, secondaryRange, reserved }:
   }).createMachine({
     id: 'node-ipam-controller',
     description: 'Tracks the allocated pod CIDRs and spawns an actor to patch each node.',
+    meta: declareWaits({ 'assignment.due': 'the back-off before a node gets its pod addresses' }),
     context: initialContext((input: ControllerInput) => ({
       ...input,
       set: occupyIfSet(createCidrSet(range, bits, secondaryRange), reserved),

@@ -3,6 +3,7 @@
  * defined in `states/`, each with its own API requests.
  */
 import { contextFromInput } from '#actor-model/contract'
+import { declareWaits } from '#protocol/causes'
 import type { NodeHealthInput } from './messages.ts'
 import { nodeHealthRegion } from './states/health.ts'
 import { nodeLabelsRegion } from './states/labels.ts'
@@ -39,6 +40,10 @@ export const nodeHealthMachine = nodeHealthSetup.createMachine({
     removed: { entry: 'record RemovingNode event', type: 'final' },
   },
   meta: {
+    ...declareWaits({
+      'node status retry delay': 'the retry of an update of a Node',
+      'taint conflict backoff': "the retry of an update of a Node's taints",
+    }),
     slide: {
       title: "A node's health in the node lifecycle controller",
       states: {

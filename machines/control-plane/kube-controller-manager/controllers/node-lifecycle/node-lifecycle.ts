@@ -22,7 +22,7 @@ import {
   type InformerCacheChanged,
   type InformerCacheResponse,
 } from '#protocol/cache'
-import { declareCauses } from '#protocol/causes'
+import { declareCauses, declareWaits } from '#protocol/causes'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
 import type { Lease, Node, Pod } from '#protocol/objects'
 import { getHeartbeatGracePeriodMs, type NodeHeartbeat } from './heartbeats.ts'
@@ -102,20 +102,27 @@ export const nodeLifecycleControllerMachine = setup({
 }).createMachine({
   id: 'node-lifecycle-controller',
   description: 'Checks the heartbeats of all nodes, and limits the rate at which they are tainted.',
-  meta: declareCauses<Context>({
-    effect(effect, { event, after }) {
-      if (effect.do !== 'send' || effect.event.type !== 'heartbeat.stopped') return undefined
-      const holder = effect.to.slice(effect.to.lastIndexOf('/') + 1)
-      const lease = `kube-node-lease/${holder}`
-      const observed = ((event as InformerCacheResponse).cache as InformerCache<Lease>).objects.get(lease)
-      const heartbeat = after.heartbeats.get(holder)
-      const graceMs = getHeartbeatGracePeriodMs(heartbeat?.status !== undefined)
-      const renewTime = observed?.spec?.renewTime
-      const isBackdated = renewTime !== undefined && String(renewTime) < (heartbeat?.renewed ?? '')
-      const reason = `no heartbeat for ${formatHumanDuration(graceMs)}`
-      return { expired: { lease, holder, observed, isBackdated }, reason }
-    },
-  }),
+  meta: {
+    ...declareCauses<Context>({
+      effect(effect, { event, after }) {
+        if (effect.do !== 'send' || effect.event.type !== 'heartbeat.stopped') return undefined
+        const holder = effect.to.slice(effect.to.lastIndexOf('/') + 1)
+        const lease = `kube-node-lease/${holder}`
+        const observed = ((event as InformerCacheResponse).cache as InformerCache<Lease>).objects.get(lease)
+        const heartbeat = after.heartbeats.get(holder)
+        const graceMs = getHeartbeatGracePeriodMs(heartbeat?.status !== undefined)
+        const renewTime = observed?.spec?.renewTime
+        const isBackdated = renewTime !== undefined && String(renewTime) < (heartbeat?.renewed ?? '')
+        const reason = `no heartbeat for ${formatHumanDuration(graceMs)}`
+        const polledFor = `the node's grace period of ${formatHumanDuration(graceMs)}`
+        return { expired: { lease, holder, observed, isBackdated }, reason, polledFor, polledMs: graceMs }
+      },
+    }),
+    ...declareWaits({
+      'node monitor period': "the next check of the nodes' health",
+      'zone.due': 'the rate limit for tainting unhealthy nodes',
+    }),
+  },
   context: initialContext((input: ControllerInput) => ({
     ...input,
     syncedResources: [],

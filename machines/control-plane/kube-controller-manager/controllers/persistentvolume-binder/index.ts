@@ -25,6 +25,7 @@ export const claimBinderController: ControllerDefinition = {
   name: 'persistentvolume-binder',
   resource: 'persistentvolumeclaims',
   object: 'persistent-volume-claim',
+  requeueReason: "the volume binder's periodic resync",
   caches: [
     { resource: 'persistentvolumeclaims' },
     { resource: 'persistentvolumes', indexes: ['purpose'] },
@@ -61,6 +62,7 @@ export const persistentVolumeController: ControllerDefinition = {
   name: 'persistentvolume',
   resource: 'persistentvolumes',
   object: 'persistent-volume',
+  requeueReason: "the volume binder's periodic resync",
   caches: [{ resource: 'persistentvolumes' }, { resource: 'persistentvolumeclaims' }],
   mapToKeys: (resource, { key, previous, current }) => {
     if (resource === 'persistentvolumes') return [key]

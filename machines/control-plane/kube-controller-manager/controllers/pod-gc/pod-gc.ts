@@ -29,6 +29,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCache, InformerCacheChanged } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import type { Node, Pod } from '#protocol/objects'
 import {
   findExcessTerminatedPods,
@@ -204,6 +205,12 @@ export const podGarbageCollectorControllerMachine = setup({
     idle: { entry: 'clear pod GC candidates', after: { 'check period': 'checkingNodes' } },
   },
   meta: {
+    ...declareWaits<Context>({
+      'check period': ({ before }) =>
+        before.quarantine.size > 0
+          ? "the pod garbage collector's quarantine of a missing node"
+          : "the pod garbage collector's next check",
+    }),
     slide: {
       title: 'One pass of the pod garbage collector',
       states: {

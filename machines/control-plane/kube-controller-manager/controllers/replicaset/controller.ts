@@ -15,6 +15,7 @@ export const createReplicaSetController = (kind: ReplicaControllerKind): Control
   serviceAccount: kind.component,
   resource: kind.resource,
   object: kind.name,
+  requeueReason: "the pods' minReadySeconds",
   workers: 5,
   caches: [
     { resource: kind.resource, indexes: ['owner'] },

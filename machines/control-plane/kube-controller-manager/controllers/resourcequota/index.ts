@@ -19,6 +19,7 @@ export const resourceQuotaController: ControllerDefinition = {
   name: 'resourcequota',
   resource: 'resourcequotas',
   object: 'resource-quota',
+  requeueReason: "the quota controller's periodic resync",
   workers: 5,
   resyncPeriodMs: QUOTA_RESYNC_PERIOD_MS,
   caches: listQuotaInformerConfigs(DEFAULT_KUBERNETES_VERSION),

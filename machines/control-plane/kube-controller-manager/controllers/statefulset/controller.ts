@@ -10,6 +10,7 @@ export const statefulSetController: ControllerDefinition = {
   name: 'statefulset',
   resource: 'statefulsets.apps',
   object: 'statefulset',
+  requeueReason: "the StatefulSet's minReadySeconds",
   workers: 5,
   caches: [
     { resource: 'statefulsets.apps' },

@@ -11,6 +11,7 @@ import { shallowMerge } from '#base/collections/shallow-merge'
 import { createClaimingState } from '#client/controller/claiming'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
+import { declareWaits } from '#protocol/causes'
 import { statefulSetActions } from './actions.ts'
 import { statefulSetGuards } from './guards.ts'
 import { EMPTY_SYNC_STATE, type StatefulSetSyncContext, type StatefulSetSyncEvent } from './sync.ts'
@@ -209,6 +210,7 @@ export const statefulSetMachine = setup({
     deleted: { entry: 'report object deleted', type: 'final' },
   },
   meta: {
+    ...declareWaits({ 'conflict retry delay': "the retry of an update of the StatefulSet's status" }),
     slide: {
       title: 'One sync of the StatefulSet controller (OrderedReady)',
       states: {

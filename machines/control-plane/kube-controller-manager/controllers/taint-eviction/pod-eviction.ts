@@ -12,6 +12,7 @@ import {
 } from '#actor-model/contract'
 import { observePodGeneration } from '#api/meta/conditions'
 import { getFeatures } from '#api/versions/features'
+import { formatHumanDuration } from '#base/time/duration'
 import { formatRfc3339 } from '#base/time/time'
 import {
   buildDeleteRequest,
@@ -22,7 +23,7 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import { declareWait } from '#protocol/causes'
+import { declareExpiry, declareWaits } from '#protocol/causes'
 import type { Pod } from '#protocol/objects'
 import type { PodEvictionInput, PodEvictionProtocol } from './messages.ts'
 
@@ -111,7 +112,7 @@ export const podEvictionMachine = setup({
       after: {
         'toleration seconds': {
           target: 'evicting',
-          meta: declareWait((seconds) => `its toleration of ${seconds}s expired`),
+          meta: declareExpiry((seconds) => `its toleration of ${seconds}s expired`),
         },
       },
     },
@@ -167,6 +168,10 @@ export const podEvictionMachine = setup({
     ended: { entry: 'report eviction ended', type: 'final' },
   },
   meta: {
+    ...declareWaits({
+      'toleration seconds': ({ timerMs = 0 }) => `the pod's toleration of ${formatHumanDuration(timerMs)}`,
+      retry: "the retry of a pod's deletion",
+    }),
     slide: {
       title: 'One pod in the taint eviction controller',
       states: {

@@ -56,6 +56,7 @@ export const ttlAfterFinishedController: ControllerDefinition = {
   name: 'ttl-after-finished',
   resource: 'jobs.batch',
   object: 'finished-job',
+  requeueReason: "the Job's ttlSecondsAfterFinished",
   workers: 5,
   caches: [{ resource: 'jobs.batch' }],
   mapToKeys: (_, { key, current }) =>

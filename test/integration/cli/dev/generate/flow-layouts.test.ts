@@ -23,7 +23,7 @@ test.each([
   { name: 'etcd', width: 524, height: 487 },
   { name: 'node-health', width: 524, height: 369 },
 ])('the committed layouts give $name the same flow as ELK does in $width × $height', async ({ name, ...panel }) => {
-  const statechart = describeStatechart(findBuiltInMachine(name, false).machine)
+  const statechart = describeStatechart(findBuiltInMachine(name).machine)
   const computed = await layoutChartForm(statechart, '', 'flow', panel, [])
   const cache = readCommittedLayouts()
   const committedCount = cache.size
@@ -33,7 +33,7 @@ test.each([
 })
 
 test('a graph that the cache lacks gets the same layout as without a cache', async () => {
-  const statechart = describeStatechart(findBuiltInMachine('container', false).machine)
+  const statechart = describeStatechart(findBuiltInMachine('container').machine)
   const layOut = () => layoutChartForm(statechart, '', 'full', { width: 2_000, height: 2_000 }, [])
   const computed = await layOut()
   setLayoutCache(new Map())

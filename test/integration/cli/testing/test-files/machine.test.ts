@@ -9,7 +9,8 @@ import { findBuiltInMachine } from '#runtime/cluster/statecharts/machine-name'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 
 describe('the name of a built-in machine', () => {
-  const findId = (name: string, prefersLifecycle = false) => findBuiltInMachine(name, prefersLifecycle).machine.id
+  const findId = (name: string, prefersLifecycle = false) =>
+    findBuiltInMachine(name, prefersLifecycle ? 'lifecycle' : 'worker').machine.id
 
   test.each(
     Object.entries({

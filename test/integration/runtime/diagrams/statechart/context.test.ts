@@ -77,13 +77,15 @@ test('an arrow that leaves a frame says that the inner states take its event fir
   expect(getLabels(view, 'a', 'b')).toEqual(['reply [if unhandled]', 'stop'])
 })
 
-test('a copy of an inherited arrow does not repeat a long label', () => {
+test('a state that is left only through `any state` refers to it, and gets no copy of its arrow', () => {
   const on = {
     reply: { guard: 'packet was dropped', target: '.d' },
     lost: { guard: 'packet was lost on its way', target: '.d' },
   }
   const view = createView({ a: { on, initial: 'c', states: { c: {}, d: { on: { retry: 'c' } } } } })
-  expect(getLabels(view, 'a.c', 'a.d')).toEqual(['same as from "any state"'])
+  expect(view.edges.filter(({ source }) => source === 'state:a.c')).toEqual([])
+  expect(getBody(view, 'a.c')).toEqual(['exits: see "any state"'])
+  expect(getBody(view, 'a.d')).toEqual([])
 })
 
 test('a timer that leads to no other state says what it does', () => {

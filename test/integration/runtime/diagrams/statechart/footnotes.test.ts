@@ -69,12 +69,14 @@ test('a repeated transition keeps its arrow where that is the only way out', () 
   expect(edges.find(({ source }) => source === 'state:last')?.labels).toEqual(['cancel'])
 })
 
-test('a state that only an inherited transition leaves names it', () => {
+test('a state that only an inherited transition leaves refers to it', () => {
   const states = { idle: {}, syncing: { on: { ok: 'idle', error: 'backingOff' } }, backingOff: {} }
   const { nodes } = createStatechartView(
     describeStatechart(createMachine({ initial: 'idle', on: { sync: '.syncing' }, states })),
   )
-  expect(nodes.filter(({ body }) => body.length > 0)).toMatchObject([{ title: 'backingOff', body: ['sync → syncing'] }])
+  expect(nodes.filter(({ body }) => body.length > 0)).toMatchObject(
+    ['idle', 'backingOff'].map((title) => ({ title, body: ['exits: see "any state"'] })),
+  )
 })
 
 test('a lost request can be highlighted in a footnote, in an outline and in a picture of coverage', async () => {

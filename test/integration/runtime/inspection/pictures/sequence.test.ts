@@ -42,7 +42,7 @@ test('a Deployment of three replicas is drawn as its changes, with the replicas 
       "watch: watch: Pod web-A1 added",
       "kubelet: create pod sandbox on node-1, node-2, node-3",
       "kubelet: pull nginx:1.27 on node-1, node-2, node-3",
-      "wait: 4s later",
+      "wait: 4s later: the image pull",
       "kubelet: start web-A1, web-A2, web-A3 on node-1, node-2, node-3",
       "kubelet: web-A1, web-A2, web-A3: Ready=True",
       "watch: watch: Pod web-A2 modified",
@@ -57,7 +57,7 @@ test('the diagram of an object starts at the fault behind its changes', { tags: 
   expect(listRows({ object, since: faultMs })).toMatchInlineSnapshot(`
     [
       "fault: node-2 lost power",
-      "wait: 53s later",
+      "wait: 53s later: the node's grace period of 50s",
       "node-lifecycle-controller: Node node-2: Ready=Unknown no heartbeat for 50s",
       "node-lifecycle-controller: web-A2: Ready=False",
       "replicaset-controller: ReplicaSet web-A: 2/3 ready",

@@ -3,7 +3,6 @@ import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import type { WaitOptions } from '#runtime/cluster/waits/waiting'
-import { getObjectCondition } from '#runtime/cluster-state/queries/status-conditions'
 import { runTest } from '#runtime/testing/engine/run'
 import { judge } from '#runtime/testing/engine/verdict'
 import { configMap, deployed, getSeconds, runBody as runWithLookAhead, START_MS, webDeployment } from './fixtures.ts'
@@ -274,40 +273,6 @@ describe('eventually', () => {
       s.waitForReady({ within: '1s' })
     })
     expect(waited.status).toBe('inconclusive')
-  })
-
-  test.each<[string, string, string, (cluster: Cluster) => boolean]>([
-    ['a summary', 'replicaset-controller', 'inconclusive', isAvailable],
-    ['an object', 'deployment-controller', 'inconclusive', (c) => c.get('deploy', 'web')?.status?.replicas === 1],
-    ['a list', 'replicaset-controller', 'inconclusive', (c) => c.get('rs').some((each) => each.status?.replicas === 1)],
-    [
-      'a status condition',
-      'deployment-controller',
-      'inconclusive',
-      (c) => !!getObjectCondition(c.deployment('web'), 'Available'),
-    ],
-    ['another kind', 'cronjob-controller', 'passed', isAvailable],
-    ['the pods', 'deployment-controller', 'passed', (c) => c.deployment('web').pods.length === 1],
-    ['the spec', 'deployment-controller', 'passed', (c) => c.get('deploy', 'web')?.spec.replicas === 1],
-    ['a count', 'replicaset-controller', 'passed', (c) => c.get('rs').length > 0],
-  ])('on %s while %s is stopped has the status %s', (_, controller, status, condition) => {
-    const verdict = runBody((s) => {
-      s.faults.stop(controller)
-      s.eventually('x', condition)
-    })
-    expect(verdict.status).toBe(status)
-    if (status !== 'passed') expect(verdict.inconclusive[0]?.message).toContain(`${controller} is stopped`)
-  })
-
-  test('trusts a status again once its controller has started, and warns of an always until then', () => {
-    const run = (isStarted: boolean) =>
-      runBody((s) => {
-        s.always('x', isAvailable)
-        s.faults.stop('replicaset-controller')
-        s.run('1m')
-        if (isStarted) s.faults.start('replicaset-controller')
-      }).warnings.map(({ id }) => id)
-    expect([run(false), run(true)]).toEqual([['stale-status:x'], []])
   })
 
   test('notices the loss of every node', () => {

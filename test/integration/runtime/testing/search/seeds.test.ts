@@ -56,7 +56,7 @@ test.each<[string, ScenarioBody, string]>([
   ['the last eventually is over', (s) => void [s.eventually('x', () => true), s.run('20s')], 'inconclusive'],
   ['the script has only assertions', (s) => void [s.run('20s'), s.assert(true)], 'passed'],
 ])('a search whose faults fire while %s', (_, body, status) => {
-  const verdict = check(body, { seeds: 1, faults: ['reset'], every: '8s', until: '15s' })
+  const verdict = check(body, { seeds: 1, faults: ['skew'], every: '8s', until: '15s' })
   expect(verdict.coverage.faults).toBeGreaterThan(0)
   expect(verdict.status).toBe(status)
 })

@@ -87,13 +87,14 @@ describe('a metrics-server', () => {
 
   test.each([
     ['a load replaces only what it names, in all containers', 'cpu=900m', undefined, 'a 900m 64Mi 0 64Mi'],
-    ['a load stays within the limit of the pod', 'cpu=900m', '300m', 'a 300m 64Mi 0 64Mi'],
-    ['the containers share the limit of the pod', 'memory=8Mi', '30m', 'a 15m 8Mi 15m 0'],
-  ])('%s', (_, load, cpu, expected) => {
+    ['a load stays within the limit of the pod', 'cpu=900m', { cpu: '300m' }, 'a 300m 64Mi 0 64Mi'],
+    ['the containers share the limit of the pod', 'memory=8Mi', { cpu: '30m' }, 'a 15m 8Mi 15m 0'],
+    ['memory stays within the limit of the pod', 'memory=1Gi', { memory: '256Mi' }, 'a 20m 256Mi 20m 0'],
+  ])('%s', (_, load, limits, expected) => {
     const containers = ['c', 'd'].map((name) => ({ name, image: 'shop/web:1' }))
     const pod = makeRunningPod('a', {
       ready: true,
-      spec: { containers, ...(cpu && { resources: { limits: { cpu } } }) },
+      spec: { containers, ...(limits && { resources: { limits } }) },
     })
     const response = running([pod])
     const listed = containers.map(({ name }) => ({ ...response.reply.containers[0], id: name, metadata: { name } }))

@@ -87,6 +87,12 @@ test('traffic from a workload waits for its next pod, and does not reuse the cli
   ])
   expect(moved.on(failed(0)).context.idleClients).toEqual([])
 })
+test('the loss of a name server is noticed while the traffic waits for a pod', () => {
+  const waiting = fromWorkload()
+    .on({ ...failed(0), nameServer: 'dns' })
+    .on({ type: 'peer.lost', address: 'a', reason: 'ended' })
+  expect(waiting.on({ type: 'peer.lost', address: 'dns', reason: 'ended' }).context.nameServers).toEqual([])
+})
 test('an unreachable pod goes on sending until it is replaced', () => {
   const unreachable = fromWorkload().on({ type: 'peer.lost', address: 'a', reason: 'unreachable', cause: 'partition' })
   expect(unreachable.state).toBe('sending')

@@ -62,3 +62,16 @@ test('labels do not decide which guards were false', () => {
   const statechart = describeStatechart(createMachine({ on }))
   expect(statechart.transitions.flatMap((each) => listFalseGuards(statechart, each))).toEqual(['strong'])
 })
+
+test('a transition without an event or a target shows its guard and actions, and is not listed as an event', async () => {
+  const held = { always: { guard: 'new', actions: 'report' }, on: { ping: { actions: 'answer' } } }
+  const svg = await drawStatechart(createMachine({ initial: 'held', states: { held } }), {}, true)
+  expect(svg).toMatch(/>on ping<.*>\[new\] \/ report</s)
+})
+
+test('the caption is the description of the machine, or of the state in focus', async () => {
+  const open = { description: 'Lets people in.', initial: 'ajar', states: { ajar: {} } }
+  const machine = createMachine({ description: 'Guards a room.', initial: 'open', states: { open } })
+  expect(await drawStatechart(machine)).toContain('>Guards a room.</text>')
+  expect(await drawStatechart(machine, { focus: 'open' })).toContain('>Lets people in.</text>')
+})

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
+import { markAllPasses, markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import {
   areInParallelRegions,
   describeStatechart,
@@ -36,11 +36,17 @@ const statechart = describeStatechart(
 )
 const flow = createSelectedStepsView(statechart) ?? expect.unreachable()
 
+const toPaths = (names: string): string[] =>
+  (names.match(/\w+/g) ?? []).flatMap((name) => [
+    statechart.states.find((state) => state.name === name)?.path ?? '',
+    'clock',
+  ])
+
+/** An asterisk among the names marks the moment of the latest change. */
 function mark(names: string) {
-  const visited = names
-    .split(' ')
-    .flatMap((name) => [statechart.states.find((state) => state.name === name)?.path ?? '', 'clock'])
-  return markLatestPass(flow, statechart, visited, visited.slice(-2))
+  const visited = toPaths(names)
+  const [before = [], after] = names.split('*').map(toPaths)
+  return markLatestPass(flow, statechart, visited, visited.slice(-2), after && { atMs: 1_500, before, after })
 }
 
 test.each([
@@ -65,6 +71,24 @@ test.each([
   ['check delete backoff idle', 'check>delete', 'Left the main flow at "Delete".'],
   ['check delete backoff idle check', 'idle>check', ''],
   ['check delete backoff delete log', 'check>delete delete>log', ''],
+  // While the actor rests, the pass of its change is lit.
+  ['idle check send * idle check delete idle', 'idle>check check>create create>idle', ''],
+  ['idle check send idle * check delete idle', 'idle>check check>create create>idle', ''],
+  ['idle check send * idle check idle', 'idle>check check>create create>idle', ''],
+  ['idle check send * backoff idle check delete idle', 'idle>check check>create', 'Left the main flow at "Create".'],
+  [
+    'idle check send * check delete idle check idle',
+    'idle>check check>create create>check check>delete delete>log log>tell tell>idle',
+    '',
+  ],
+  // A pass that is under way, or has failed, is lit although it has changed nothing.
+  ['idle check send * idle check delete', 'idle>check check>delete', ''],
+  ['idle check send * idle check delete backoff idle', 'idle>check check>delete', 'Left the main flow at "Delete".'],
+  [
+    'idle check send * idle check delete idle paused',
+    'idle>check check>delete delete>log log>tell tell>idle',
+    'Outside the main flow, in work.paused.',
+  ],
 ])('the latest pass of "%s" has the arrows "%s" and the remark "%s"', (names, arrows, remark) => {
   const pass = mark(names)
   const lit = pass.layout.edges.filter(({ transitions }) =>
@@ -114,6 +138,21 @@ test('an actor is outside the flow only while no step owns its state', () => {
 
 test('only a skipped step is marked as such', () => {
   expect(mark('delete log idle').layout.nodes.filter(({ isSkipped }) => isSkipped)).toMatchObject([{ title: 'Tell' }])
+})
+
+test.each([
+  ['idle check send idle', ''],
+  ['delete log idle', 'Grey steps were skipped.'],
+  ['idle check send * idle check delete idle', 'Orange arrows led to its latest change, at 1.500s.'],
+  ['idle check delete * idle', 'Orange arrows led to its latest change, at 1.500s. Grey steps were skipped.'],
+])('the legend of "%s" is "%s"', (names, legend) => {
+  expect(mark(names).legend).toBe(legend)
+})
+
+test('the picture of a run explains grey steps only if it has any', () => {
+  const readNote = (names: string) => markAllPasses(flow, statechart, [toPaths(names)], []).notes[0]?.text
+  expect(readNote('delete log idle')).toContain('Grey steps were skipped.')
+  expect(readNote('delete log tell idle')).not.toContain('Grey')
 })
 
 test('a step is transient only if all its states are', () => {

@@ -3,6 +3,10 @@ import { LINE_HEIGHT_PX, measureText } from '#runtime/diagrams/text'
 import { layoutLegend } from '#runtime/diagrams/timeline/legend'
 import { renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
 import type { TimelineDiagram, TimelineSegment } from '#runtime/diagrams/timeline/types'
+import { findTextDefects, listShapes } from '#test/support/slide-geometry'
+
+/** For the tests whose lengths are chosen for this width. */
+const WIDE = { width: 1_200 }
 
 /** Each state gets a bar of about 20 pixels. */
 function createDiagram(states: readonly Partial<TimelineSegment>[]): TimelineDiagram {
@@ -31,7 +35,7 @@ test('an entry that does not fit begins a new line', () => {
 })
 
 test('narrow bars keep their letters, and their state needs naming only once', () => {
-  const text = readText(renderTimelineSvg(withVersions('BAC')))
+  const text = readText(renderTimelineSvg(withVersions('BAC'), WIDE))
   expect(text).toContain('db-0|B|A|C|← C: Running')
   expect(text).not.toContain('such as')
 })
@@ -61,13 +65,70 @@ test.each([
 test.each([
   ['its whole label', 10, '|CrashLoopBackOff, 2 restarts|Running|ready|failing'],
   ['the name of its state', 6, '|CrashLoopBackOff|Running|ready|failing'],
-  ['no label, and the legend names it', 3, 'db-0|Running|ready|failing, such as CrashLoopBackOff'],
+  ['its label below the lane', 3, 'db-0|Running|↑ CrashLoopBackOff, 2 restarts|ready|failing'],
 ])('a bar has %s at a length of %i ms', (_, endMs, text) => {
   const diagram = createDiagram([
     { label: 'CrashLoopBackOff, 2 restarts', tone: 'failed', endMs },
     { startMs: endMs, endMs: 45 },
   ])
-  expect(readText(renderTimelineSvg(diagram))).toContain(text)
+  expect(readText(renderTimelineSvg(diagram, WIDE))).toContain(text)
+})
+
+const failure = (label: string): Partial<TimelineSegment> => ({ label, tone: 'failed' })
+
+test.each<[string, Partial<TimelineSegment>[], string[]]>([
+  [
+    'a crash loop, with its restarts',
+    [failure('Error'), {}, failure('CrashLoopBackOff, 1 restart'), failure('Error, 2 restarts'), { endMs: 45 }],
+    ['↑ Error ⇄ CrashLoopBackOff, 2 restarts'],
+  ],
+  [
+    'failures that do not repeat',
+    [failure('ErrImagePull'), failure('ImagePullBackOff'), { endMs: 45 }],
+    ['↑ ErrImagePull › ImagePullBackOff'],
+  ],
+  [
+    'two series, of which one is at the right edge',
+    [failure('Error'), { endMs: 44 }, { ...failure('OOMKilled'), startMs: 44, endMs: 45 }],
+    ['↑ Error', 'OOMKilled ↑'],
+  ],
+  ['nothing that a bar of the series names', [failure('Error'), { ...failure('Error, 1 restart'), endMs: 45 }], []],
+  ['nothing that is no failure', [{ label: 'Pending', tone: 'waiting' }, { endMs: 45 }], []],
+])('the line below a lane names %s', (_, states, labels) => {
+  const svg = renderTimelineSvg(createDiagram(states))
+  const texts = readText(svg).split('|')
+  expect(texts.filter((text) => text.includes('↑'))).toEqual(labels)
+  expect(findTextDefects(svg)).toEqual([])
+})
+
+const SET_IMAGE = 'kubectl set image deployment/web web=shop/web:typo'
+const UNDO = 'kubectl rollout undo deployment/frontend'
+
+test.each<[string, Record<number, string>, string]>([
+  ['moves above an earlier mark', { 0: 'apply', 27: SET_IMAGE }, `at 0.027s: ${SET_IMAGE} →`],
+  ['does without its time', { 0: 'apply', 19: SET_IMAGE, 42: UNDO }, `${UNDO} →`],
+])('a label on the left of its line %s, and crosses no line', (_, commands, text) => {
+  const marks = Object.entries(commands).map(([atMs, label], step) => ({
+    atMs: Number(atMs),
+    step,
+    kind: 'command' as const,
+    label,
+  }))
+  const svg = renderTimelineSvg({ ...createDiagram([]), marks })
+  const lines = [...svg.matchAll(/class="line dashed" d="M([\d.]+) ([\d.]+)/g)].map((match) => match.map(Number))
+  const labels = listShapes(svg).filter((shape) => shape.text?.includes('kubectl'))
+  const crossed = lines.filter(([, x = 0, top = 0]) =>
+    labels.some((box) => top < box.y && box.x < x && x < box.x + box.width),
+  )
+  expect(labels.map((shape) => shape.text)).toContain(text)
+  expect([lines.length, crossed]).toEqual([marks.length, []])
+})
+
+test('the line of a mark leaves no piece between the labels of two lanes', () => {
+  const diagram = createDiagram([{ endMs: 45 }])
+  const sections = diagram.sections.map((section) => ({ ...section, lanes: [...section.lanes, ...section.lanes] }))
+  const svg = renderTimelineSvg({ ...diagram, sections, marks: [{ atMs: 1, step: 0, kind: 'command', label: 'a' }] })
+  expect(/class="line dashed" d="([^"]*)"/.exec(svg)?.[1]?.match(/M/g)).toHaveLength(3)
 })
 
 test('an entry that is longer than a line is wrapped', () => {
@@ -79,7 +140,7 @@ test('an entry that is longer than a line is wrapped', () => {
 test('the column of names grows with a long name', () => {
   const lane = { label: 'recommendationservice-6b6bf97dc4-nnq52', detail: 'general-purpose-12', segments: [] }
   const diagram = { ...createDiagram([]), sections: [{ title: 'Pods', plots: [], lanes: [lane] }] }
-  expect(readText(renderTimelineSvg(diagram))).toContain(`|${lane.label}|${lane.detail}`)
+  expect(readText(renderTimelineSvg(diagram, WIDE))).toContain(`|${lane.label}|${lane.detail}`)
 })
 
 test('the bar of an operation is not cut at a comma, which would change its response', () => {

@@ -51,6 +51,29 @@ describe('a field selector', () => {
   })
 })
 
+describe.each<[string, (fieldSelector: string) => ScenarioBody]>([
+  ['kubectl', (selector) => (t) => t.assert.equal(t.kubectl(`get pods -o name --field-selector ${selector}`), '')],
+  ['fromWatch', (fieldSelector) => invoking(fromWatch('pods'), { fieldSelector })],
+  ['client.list', (fieldSelector) => invoking(fromClient((client) => client.list('pods', { fieldSelector })))],
+])('the node in a field selector of %s', (_, select) => {
+  test.each(['nod-1', 'node1'])('%s is a misspelling', (node) => {
+    expect(report(select(`spec.nodeName=${node}`))).toContain(`Node/${node} never existed. Did you mean Node/node-1?`)
+  })
+
+  test.each(['node-1,status.phase=Failed', 'node-2', 'gpu-a'])('%s may be meant', (node) => {
+    expect(report(select(`spec.nodeName=${node}`))).toBe('')
+  })
+
+  test('may have been deleted', () => {
+    const body: ScenarioBody = (t) => {
+      t.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'node1' } })
+      t.kubectl('delete node node1')
+      select('spec.nodeName=node1')(t)
+    }
+    expect(report(body)).toBe('')
+  })
+})
+
 describe("a label selector in the user's code", () => {
   const WARNING = 'Did you mean "app=web"? [unmatched-name]'
 

@@ -61,13 +61,21 @@ describe('an assertion about an empty list', () => {
     ['a query', (t) => t.assert(t.pods(shop).every((pod) => pod.ready))],
     ['a filter', (t) => t.assert.equal(t.get('pods', shop).filter((pod) => !pod.spec.nodeName).length, 0)],
     ['a selector', (t) => t.assert.equal(t.pods({ ...shop, fieldSelector: 'status.phase=Pending' }).length, 0)],
-    ['kubectl', (t) => void expect(t.kubectl('get pods -n shop')).not.toContain('Pending')],
+    ['kubectl with a selector', (t) => t.assert.equal(t.kubectl('get pods -n shop -o name -l app=web'), '')],
+    [
+      'kubectl without a namespace',
+      (t) => {
+        t.kubectl(ENTER_SHOP)
+        expect(t.kubectl('get pods')).not.toContain('Pending')
+      },
+    ],
   ])('from %s is warned of the wrong namespace', (_, body) => {
     expect(report(body)).toMatch(/An assertion .*shop has never had a Pod, but default has. \[wrong-namespace\]/)
   })
 
   test.each<[string, ScenarioBody]>([
     ['it uses exists', (t) => t.assert(!t.exists('pods', shop))],
+    ['kubectl names the namespace', (t) => t.assert.equal(t.kubectl('get pods -n shop -o name'), '')],
     ['it reads the length', (t) => t.assert(t.pods(shop).length === 0)],
     ['it compares the list', (t) => t.assert.deepEqual(t.get('pods', shop), [])],
     ['it compares the list with expect', (t) => void expect(t.pods(shop)).toStrictEqual([])],
@@ -100,6 +108,21 @@ describe('a namespace in place of a name, after a short kind', () => {
       t.assert(!t.exists(kind, 'shop'))
     }
     expect(report(inShop)).toBe('')
+  })
+
+  test.each([
+    ['deploy', 'create deployment shop --image=nginx'],
+    ['deployment', 'create deployment shop --image=nginx'],
+    ['svc', 'create service externalname shop --external-name=example.com'],
+    ['cm', 'create configmap shop'],
+  ])('is accepted for %s if an object has that name, after %s', (kind, command) => {
+    const body: ScenarioBody = (t) => {
+      t.kubectl(`${command} -n shop`)
+      t.assert(!t.exists(kind, 'shop'))
+      t.kubectl(ENTER_SHOP)
+      t.assert(t.exists(kind, 'shop'))
+    }
+    expect(report(body)).toBe('')
   })
 
   test('is accepted if such an object has existed', () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import type { FaultState } from '#runtime/faults/schedule'
 import { createContinuousFaultScenarios, PER_STEP_FAULT_SCENARIOS } from '#test/support/convergence/fault-scenarios'
 import { correctController, makeConvergenceTest } from '#test/support/convergence/sample-controllers'
 import { ConvergenceScript } from '#test/support/convergence/script'
@@ -15,7 +16,7 @@ describe('fault scenarios', () => {
   })
 
   test.each(scenarios.map((scenario) => [scenario.name, scenario] as const))(
-    '%s: every fault fires, and the cluster recovers',
+    '%s: every fault is applied, and the cluster recovers',
     (_, { faults, reads }) => {
       const script = ConvergenceScript.create(convergenceTest).startController(reads)
       const { cluster } = script
@@ -24,7 +25,10 @@ describe('fault scenarios', () => {
         cluster.faults.inject({ ...fault, start: atMs + (fault.start ?? 0) }, { owner: 'generated' }),
       )
       cluster.run('2m')
-      expect(handles.filter(({ injected }) => injected === 0).map(({ fault }) => fault)).toEqual([])
+      // The cluster is idle, so a cache may have no change to hold.
+      const hasActed = ({ fault, injected, startedAtMs }: FaultState): boolean =>
+        fault.kind === 'stale-cache' ? startedAtMs !== undefined : injected > 0
+      expect(handles.filter((handle) => !hasActed(handle)).map(({ fault }) => fault)).toEqual([])
       const { heldStreams, paused } = cluster.system.internals
       expect([heldStreams.size, paused.size]).toEqual([0, 0])
       expect(cluster.actor('good-controller/manager').getSnapshot().value).toBe('running')

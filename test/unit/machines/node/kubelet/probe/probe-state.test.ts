@@ -66,6 +66,7 @@ test('resets the probe state for a new container', () => {
     resetProbeForNewContainer(createProbeState({ containerStatus: runningSince(''), containerId: 'b', onHold: true })),
   ).toEqual({
     containerId: 'a',
+    firstTickedAt: createProbeState({}).tickedAt,
     reportedResult: 'unknown',
     onHold: false,
   })

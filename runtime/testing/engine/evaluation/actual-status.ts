@@ -1,0 +1,298 @@
+/**
+ * Recomputes the fields of an object that summarize other objects, as its controller would. For example, once the pods
+ * of a ReplicaSet are gone, its `readyReplicas` is 0, whatever is stored.
+ *
+ * What a controller decides, such as that a Job is complete or how many replicas an autoscaler wants, is no summary: it
+ * has not happened until the controller has written it.
+ */
+
+import { SortedMap } from '#actor-model/base/sorted-map'
+import type { ResourceQuota } from '#api/quota/usage'
+import { getPdbStatus } from '#api/scheduling/disruption-budget'
+import { findResourceByKind, findResourceByName } from '#api/schema/schema'
+import type { Features } from '#api/versions/features'
+import { isControlledBy } from '#client/controller/owner-references'
+import { isPodActive, isPodAvailable, isPodReady } from '#client/controller/pod-utils'
+import { groupDaemonPodsByNode } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/pods-by-node'
+import { countDaemonSetNodes } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/status'
+import { calculateDeploymentStatus } from '#machines/control-plane/kube-controller-manager/controllers/deployment/progress'
+import { findNewReplicaSet } from '#machines/control-plane/kube-controller-manager/controllers/deployment/replica-sets'
+import { countHealthyPods } from '#machines/control-plane/kube-controller-manager/controllers/disruption/evaluate'
+import { computeDesiredEndpoints } from '#machines/control-plane/kube-controller-manager/controllers/endpoints/desired-endpoints'
+import { podToEndpoint } from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/endpoint'
+import { SERVICE_NAME_LABEL } from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/slice'
+import {
+  hasJobTrackingFinalizer,
+  isPodFailed,
+  isPodSucceeded,
+} from '#machines/control-plane/kube-controller-manager/controllers/job/pods'
+import { recomputeQuotaStatus } from '#machines/control-plane/kube-controller-manager/controllers/resourcequota/status'
+import { shouldPodBeInEndpoints } from '#machines/control-plane/kube-controller-manager/endpoint-tracking/pod'
+import {
+  type ApiObject,
+  type autoscaling,
+  type CronJob,
+  type core,
+  type DaemonSet,
+  type Deployment,
+  type EndpointSlice,
+  type Endpoints,
+  type Job,
+  type Node,
+  objectKey,
+  type Pod,
+  type PodDisruptionBudget,
+  type ReplicaSet,
+  type Service,
+} from '#protocol/objects'
+import type { ObjectReader } from '#runtime/cluster-state/queries/object-reader'
+import { selectsPod } from '#runtime/cluster-state/queries/pod-templates'
+import { listReadyAddresses, selectSlices } from '#runtime/cluster-state/queries/service-view'
+import { hasTrueCondition } from '#runtime/cluster-state/queries/views'
+import { summarizeReplicas } from '#runtime/cluster-state/queries/workload-views'
+
+export interface StatusSource {
+  readonly reader: ObjectReader
+  readonly features: Features
+  /** The cluster's clock, in milliseconds since the epoch. */
+  readonly clockMs: number
+}
+
+/** The stored and the actual value of each field. A field belongs to the status, to the object itself or to its view. */
+type Comparison = Readonly<Record<string, { readonly stored: unknown; readonly actual: unknown }>>
+
+interface SummarizedKind {
+  /** The controllers that keep the fields current. */
+  readonly controllers: readonly string[]
+  /** Lists and maps are returned only if they differ in what matters, so that all values can be compared with `===`. */
+  compare(object: never, source: StatusSource): Comparison
+}
+
+/** A Deployment adds up the statuses of its ReplicaSets, so it depends on two controllers. */
+export const SUMMARIZED_KINDS: ReadonlyMap<string, SummarizedKind> = new Map(
+  Object.entries({
+    Deployment: { controllers: ['deployment-controller', 'replicaset-controller'], compare: compareDeployment },
+    ReplicaSet: { controllers: ['replicaset-controller'], compare: compareReplicaSet },
+    ReplicationController: { controllers: ['replicationcontroller-controller'], compare: compareReplicaSet },
+    StatefulSet: { controllers: ['statefulset-controller'], compare: compareStatefulSet },
+    DaemonSet: { controllers: ['daemonset-controller'], compare: compareDaemonSet },
+    Job: { controllers: ['job-controller'], compare: compareJob },
+    CronJob: { controllers: ['cronjob-controller'], compare: compareCronJob },
+    PodDisruptionBudget: { controllers: ['disruption-controller'], compare: compareBudget },
+    HorizontalPodAutoscaler: { controllers: ['horizontal-pod-autoscaler-controller'], compare: compareAutoscaler },
+    ResourceQuota: { controllers: ['resourcequota-controller'], compare: compareQuota },
+    Endpoints: { controllers: ['endpoints-controller'], compare: compareEndpoints },
+    EndpointSlice: { controllers: ['endpointslice-controller'], compare: compareSlice },
+    Service: { controllers: ['endpointslice-controller'], compare: compareService },
+    PersistentVolume: { controllers: ['persistentvolume-controller'], compare: compareVolume },
+    PersistentVolumeClaim: { controllers: ['persistentvolume-binder-controller'], compare: compareClaim },
+  }),
+)
+
+type Fields = Readonly<Record<string, unknown>>
+
+/** A status omits a count of 0. */
+const compareFields = (stored: object | undefined, actual: Fields): Comparison =>
+  Object.fromEntries(
+    Object.entries(actual).map(([field, value]) => [
+      field,
+      { stored: (stored as Fields)?.[field] ?? 0, actual: value },
+    ]),
+  )
+
+/** Also compares the fields that the view of a workload derives from its status, such as `available`. */
+function compareWorkload(workload: Deployment | DaemonSet, actual: Fields): Comparison {
+  const corrected = { ...workload, status: { ...workload.status, ...actual } } as Deployment
+  const { image: _, ...view } = summarizeReplicas(corrected, {})
+  return {
+    ...compareFields(summarizeReplicas(workload, {}), view),
+    ...compareFields(workload.status, actual),
+  }
+}
+
+const listOwned = <T>({ reader }: StatusSource, resource: string, owner: ApiObject): T[] =>
+  reader.list(resource, owner.metadata.namespace).filter((child) => isControlledBy(child, owner)) as T[]
+
+const listSelectedPods = ({ reader }: StatusSource, owner: Service | PodDisruptionBudget): Pod[] =>
+  (reader.list('pods', owner.metadata.namespace) as Pod[]).filter((pod) => selectsPod(owner, pod))
+
+const toMap = <T extends ApiObject>(objects: readonly T[]): SortedMap<T> =>
+  SortedMap.of(objects.map((object) => [objectKey(object), object] as const))
+
+const countPods = ({ spec }: ReplicaSet | Deployment, pods: readonly Pod[], clockMs: number) => ({
+  replicas: pods.length,
+  readyReplicas: pods.filter(isPodReady).length,
+  availableReplicas: pods.filter((pod) => isPodAvailable(pod, spec.minReadySeconds ?? 0, clockMs)).length,
+})
+
+const countActivePods = (set: ReplicaSet, source: StatusSource) =>
+  countPods(set, listOwned<Pod>(source, 'pods', set).filter(isPodActive), source.clockMs)
+
+function compareReplicaSet(set: ReplicaSet, source: StatusSource): Comparison {
+  return compareFields(set.status, countActivePods(set, source))
+}
+
+function compareDeployment(deployment: Deployment, source: StatusSource): Comparison {
+  const sets = listOwned<ReplicaSet>(source, 'replicasets', deployment).map((set) => ({
+    ...set,
+    status: countActivePods(set, source),
+  }))
+  const status = calculateDeploymentStatus(deployment, sets, findNewReplicaSet(deployment, sets), source.clockMs)
+  const {
+    replicas = 0,
+    readyReplicas = 0,
+    availableReplicas = 0,
+    updatedReplicas = 0,
+    unavailableReplicas = 0,
+  } = status
+  const wasAvailable = hasTrueCondition(deployment, 'Available')
+  const isAvailable = hasTrueCondition({ ...deployment, status } as Deployment, 'Available')
+  return compareWorkload(deployment, {
+    replicas,
+    readyReplicas,
+    availableReplicas,
+    updatedReplicas,
+    unavailableReplicas,
+    ...(isAvailable !== wasAvailable && { conditions: status.conditions }),
+  })
+}
+
+/** Unlike a ReplicaSet, a StatefulSet counts its terminating pods, except as updated. */
+function compareStatefulSet(set: Deployment, source: StatusSource): Comparison {
+  const pods = listOwned<Pod>(source, 'pods', set)
+  const revision = (set.status as Fields | undefined)?.['updateRevision']
+  const isUpdated = ({ metadata }: Pod): boolean =>
+    metadata.deletionTimestamp === undefined && metadata.labels?.['controller-revision-hash'] === revision
+  return compareWorkload(set, {
+    ...countPods(set, pods, source.clockMs),
+    updatedReplicas: pods.filter(isUpdated).length,
+  })
+}
+
+function compareDaemonSet(set: DaemonSet, source: StatusSource): Comparison {
+  const nodes = toMap(source.reader.list('nodes') as Node[])
+  const pods = groupDaemonPodsByNode(toMap(listOwned<Pod>(source, 'pods', set)))
+  const counts = countDaemonSetNodes(set, nodes, pods, '', source.clockMs)
+  return compareWorkload(set, {
+    desiredNumberScheduled: counts.desired,
+    currentNumberScheduled: counts.scheduled,
+    numberReady: counts.ready,
+    numberAvailable: counts.available,
+    numberUnavailable: counts.desired - counts.available,
+    // Without its controller, a DaemonSet gets no new pod.
+    updatedNumberScheduled: Math.min(set.status?.updatedNumberScheduled ?? 0, counts.scheduled),
+  })
+}
+
+/** A finished pod keeps its finalizer until the Job has counted it. */
+function compareJob(job: Job, source: StatusSource): Comparison {
+  const isManagedElsewhere = (job.spec.managedBy ?? 'kubernetes.io/job-controller') !== 'kubernetes.io/job-controller'
+  if (isManagedElsewhere || isJobFinished(job)) return {}
+  const pods = listOwned<Pod>(source, 'pods', job)
+  const active = pods.filter(isPodActive)
+  const uncounted = pods.filter(hasJobTrackingFinalizer)
+  return compareFields(job.status, {
+    active: active.length,
+    ready: active.filter(isPodReady).length,
+    succeeded: (job.status?.succeeded ?? 0) + uncounted.filter(isPodSucceeded).length,
+    failed: (job.status?.failed ?? 0) + uncounted.filter((pod) => isPodFailed(pod, job)).length,
+  })
+}
+
+const isJobFinished = (job: Job): boolean => hasTrueCondition(job, 'Complete') || hasTrueCondition(job, 'Failed')
+
+function compareCronJob(cronJob: CronJob, source: StatusSource): Comparison {
+  const running = listOwned<Job>(source, 'jobs', cronJob).filter((job) => !isJobFinished(job))
+  const stored = cronJob.status?.active ?? []
+  const actual = stored.filter(({ uid }) => running.some(({ metadata }) => metadata.uid === uid))
+  return actual.length === stored.length ? {} : { active: { stored, actual } }
+}
+
+function compareBudget(budget: PodDisruptionBudget, source: StatusSource): Comparison {
+  const { disruptedPods = {}, desiredHealthy = 0, expectedPods = 0 } = getPdbStatus(budget)
+  const currentHealthy = countHealthyPods(
+    listSelectedPods(source, budget),
+    disruptedPods as Record<string, string>,
+    source.clockMs,
+  )
+  const disruptionsAllowed = expectedPods <= 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy)
+  return compareFields(budget.status, { currentHealthy, disruptionsAllowed })
+}
+
+/** `currentReplicas` is the `spec.replicas` of the target. */
+function compareAutoscaler(
+  autoscaler: autoscaling.HorizontalPodAutoscaler & ApiObject,
+  { reader }: StatusSource,
+): Comparison {
+  const { apiVersion = '', kind = '', name = '' } = autoscaler.spec?.scaleTargetRef ?? {}
+  const resource = findResourceByKind(reader.profile, apiVersion, kind)
+  const target = resource && (reader.find(resource, name, autoscaler.metadata.namespace) as Deployment | undefined)
+  const currentReplicas = target?.spec?.replicas
+  return currentReplicas === undefined ? {} : compareFields(autoscaler.status, { currentReplicas })
+}
+
+function compareQuota(quota: ResourceQuota, { reader, clockMs, features }: StatusSource): Comparison {
+  const getObjects = (name: string) => {
+    const resource = findResourceByName(reader.profile, name)
+    return resource && toMap(reader.list(resource, quota.metadata.namespace))
+  }
+  const actual = recomputeQuotaStatus(quota, getObjects, clockMs, features)?.status?.used
+  return actual === undefined ? {} : { used: { stored: quota.status?.used, actual } }
+}
+
+/** The endpoints of a Service without a selector are written by someone else. */
+function findSelectingService({ reader }: StatusSource, name = '', namespace?: string): Service | undefined {
+  const service = reader.find('services', name, namespace) as Service | undefined
+  return service?.spec.selector === undefined || service.spec.type === 'ExternalName' ? undefined : service
+}
+
+function compareEndpoints(endpoints: Endpoints, source: StatusSource): Comparison {
+  const service = findSelectingService(source, endpoints.metadata.name, endpoints.metadata.namespace)
+  if (service === undefined) return {}
+  const desired = computeDesiredEndpoints(
+    service,
+    listSelectedPods(source, service),
+    endpoints,
+    undefined,
+    source.features,
+  )
+  return desired === undefined ? {} : { subsets: { stored: endpoints.subsets, actual: desired.subsets } }
+}
+
+/** Compares the ready addresses in all slices of a Service. `slice` has the endpoints that the pods give. */
+function compareSlices(service: Service, source: StatusSource) {
+  const addressType = service.spec.ipFamilies?.[0] === 'IPv6' ? 'IPv6' : 'IPv4'
+  const endpoints = listSelectedPods(source, service)
+    .filter((pod) => shouldPodBeInEndpoints(pod, true))
+    .map((pod) => podToEndpoint(pod, undefined, service, addressType))
+  const slice = { addressType, endpoints } as unknown as EndpointSlice
+  const slices = selectSlices(source.reader.list('endpointslices', service.metadata.namespace), service)
+  const stored = listReadyAddresses(slices, service)
+  const actual = listReadyAddresses([slice], service)
+  return String(stored) === String(actual) ? undefined : { stored, actual, slice }
+}
+
+function compareService({ metadata }: Service, source: StatusSource): Comparison {
+  const service = findSelectingService(source, metadata.name, metadata.namespace)
+  const endpoints = service && compareSlices(service, source)
+  return endpoints === undefined ? {} : { endpoints }
+}
+
+function compareSlice({ metadata, addressType, endpoints }: EndpointSlice, source: StatusSource): Comparison {
+  const service = findSelectingService(source, metadata.labels?.[SERVICE_NAME_LABEL], metadata.namespace)
+  const actual = service && compareSlices(service, source)?.slice
+  return actual?.addressType === addressType ? { endpoints: { stored: endpoints, actual: actual.endpoints } } : {}
+}
+
+function compareVolume({ spec, status }: core.PersistentVolume, { reader }: StatusSource): Comparison {
+  if (status?.phase !== 'Bound') return {}
+  const { name = '', namespace, uid } = spec?.claimRef ?? {}
+  const isClaimed = reader.find('persistentvolumeclaims', name, namespace)?.metadata.uid === uid
+  return compareFields(status, { phase: isClaimed ? 'Bound' : 'Released' })
+}
+
+function compareClaim({ spec, status }: core.PersistentVolumeClaim, { reader }: StatusSource): Comparison {
+  if (status?.phase !== 'Bound') return {}
+  const hasVolume = reader.find('persistentvolumes', spec?.volumeName ?? '') !== undefined
+  return compareFields(status, { phase: hasVolume ? 'Bound' : 'Lost' })
+}
