@@ -78,7 +78,7 @@ export const localPathVolumeMachine = setup({
       states: {
         idle: 'Idle',
         removingDirectory: 'Remove the directory: if the claim is gone, and the reclaim policy is Delete',
-        deleting: 'Delete the PersistentVolume',
+        deleting: 'Delete the PersistentVolume: on the same condition',
         done: 'Done',
       },
       optional: ['removingDirectory', 'deleting'],

@@ -205,7 +205,7 @@ export const clusterAutoscalerMachine = setup({
         filteringPods: 'Find waiting pods: that fit on no existing or ordered node',
         choosingPool: 'Grow one pool: the one that wastes least',
         findingUnneededNodes: 'Find unneeded nodes: at most half used, and their pods fit elsewhere',
-        startingRemovals: 'Remove them: after 10 minutes',
+        startingRemovals: 'Remove any that are due: after 10 minutes',
       },
       owns: {
         idle: ['starting', 'growing', 'coolingDown', 'updatingSoftTaints', 'ending'],
@@ -225,7 +225,7 @@ export const clusterAutoscalerMachine = setup({
         'filteringPods > choosingPool': 'some',
         'filteringPods > findingUnneededNodes': 'none',
         'choosingPool > findingUnneededNodes': '',
-        'findingUnneededNodes > startingRemovals': 'no cooldown',
+        'findingUnneededNodes > startingRemovals': 'no cooldown holds one back',
         'findingUnneededNodes > idle': 'cooldown after a scale-up or failure',
         'startingRemovals > idle': '',
       },

@@ -98,6 +98,8 @@ export const containerKillerMachine = setup({
   },
 }).createMachine({
   id: 'container-killer',
+  description:
+    'Stops one container. It runs the preStop hook, and then has the runtime send SIGTERM and, at the end of the grace period, SIGKILL.',
   meta: declareWaits({
     'grace period': "the pod's termination grace period",
     'hook sleep': 'the preStop hook',

@@ -283,9 +283,11 @@ function describeRules(ports: readonly ServicePortInfo[] | undefined): Omit<Acti
   if (ports === undefined) return { label: 'remove rules' }
   const endpointIps = [...new Set(ports.flatMap(({ cluster }) => cluster.map(({ ip }) => ip)))]
   const addresses = [...new Set(ports.flatMap(({ loadBalancerIPs }) => loadBalancerIPs))]
+  const isLocal = ports.some(({ externalPolicyLocal }) => externalPolicyLocal)
+  const restriction = isLocal ? ', but from outside only to pods on the same node (externalTrafficPolicy: Local)' : ''
   const notes = [
     ports.some(usesTerminatingEndpoints) && 'terminating, as none is ready',
-    addresses.length > 0 && `also at ${addresses.join(', ')}`,
+    addresses.length > 0 && `also at ${addresses.join(', ')}${restriction}`,
   ]
   const detail = notes.filter(Boolean).join('; ') || undefined
   return { label: 'write rules', endpointIps, detail }

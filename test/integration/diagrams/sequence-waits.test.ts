@@ -139,3 +139,19 @@ test.each([
   })
   expect(findWrongRows(trace, { ...diagram, messages }).join('\n')).toMatch(problem)
 })
+
+test('the rules for a load balancer say if the policy Local restricts them', () => {
+  const cluster = createCluster({ nodes: 2, cloud: 'gcp' })
+  cluster.kubectl('create deployment web --image=nginx')
+  const trace = recordTrace(cluster, () => {
+    const spec = {
+      type: 'LoadBalancer',
+      externalTrafficPolicy: 'Local',
+      selector: { app: 'web' },
+      ports: [{ port: 80 }],
+    }
+    cluster.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec })
+    cluster.run('1m')
+  })
+  expect(selectSequence(trace).messages.map(formatRow).join('\n')).toMatch(/also at [\d.]+, but from outside only/)
+})

@@ -38,6 +38,8 @@ export class Condition extends Reads {
    * Why the result was true only according to a stale status: that of the last evaluation or, for an `always`, of any.
    */
   staleStatus: string | undefined
+  /** The last revision at which an `always` was examined for a stale status. */
+  private examinedRevision = -1
   private readonly predicate: ClusterPredicate
   /** The kind and the name, with which an error begins. */
   private readonly label: string
@@ -92,13 +94,20 @@ export class Condition extends Reads {
       // A result that is true only because the object was deleted is retried, since the object may be recreated.
       const result = value && (this.kind === 'always' || !this.isVacuous)
       if (this.kind === 'eventually') this.staleStatus = result ? this.findStaleStatus() : undefined
-      else if (this.kind === 'always' && result) this.staleStatus ??= this.findStaleStatus()
+      else if (this.kind === 'always' && result) this.noteStaleStatus(cluster.reader.readRevision)
       onResult(result)
       this.wasTrue ||= result === true
     }
     const { evaluatedRevision: revision } = this
     this.evaluatedRevision = cluster.revision
     cluster.reader.readEachRevisionAfter(this.readsObjects ? revision : Infinity, evaluateOnce)
+  }
+
+  /** An `always` can be evaluated very often between two writes, as it is while the control plane is down. */
+  private noteStaleStatus(revision: number): void {
+    if (revision === this.examinedRevision) return
+    this.examinedRevision = revision
+    this.staleStatus ??= this.findStaleStatus()
   }
 
   /** A condition that reads the pods of a workload beside its status sees the difference, and may be testing just that. */

@@ -31,7 +31,7 @@ const TOP_LEVEL_FIELDS = ['subsets', 'endpoints']
 /** Compares objects with the present state. Time must not pass while an instance is used. */
 export class StaleFields {
   private readonly cluster: Cluster
-  private readonly stopped: readonly string[]
+  private readonly isStopped: (controller: string) => boolean
   private readonly known = new Map<ApiObject, ReadonlyMap<string, StaleField>>()
 
   /**
@@ -47,16 +47,16 @@ export class StaleFields {
       const process = system.incarnation(address)?.process
       return process !== undefined && !system.internals.paused.has(process)
     }
-    const stopped = CONTROLLERS.filter((role) => {
+    const isStopped = (role: string): boolean => {
       const addresses = hosts.map((host) => `${role}/${host}`)
       return !addresses.some(isWorking) && addresses.some((address) => findController(system, address))
-    })
-    return stopped.length === 0 ? undefined : new StaleFields(cluster, stopped)
+    }
+    return CONTROLLERS.some(isStopped) ? new StaleFields(cluster, isStopped) : undefined
   }
 
-  private constructor(cluster: Cluster, stopped: readonly string[]) {
+  private constructor(cluster: Cluster, isStopped: (controller: string) => boolean) {
     this.cluster = cluster
-    this.stopped = stopped
+    this.isStopped = isStopped
   }
 
   /** Checks a field of the view of `object`, such as `available`, that has given `value`. */
@@ -101,7 +101,7 @@ export class StaleFields {
   private compare(object: ApiObject): ReadonlyMap<string, StaleField> {
     const fields = new Map<string, StaleField>()
     const kind = SUMMARIZED_KINDS.get(object.kind)
-    const controller = kind?.controllers.find((role) => this.stopped.includes(role))
+    const controller = kind?.controllers.find(this.isStopped)
     if (kind === undefined || controller === undefined || isCustomResource(object)) return fields
     const { reader, options, system } = this.cluster
     const source = { reader, features: resolveFeatures(options), clockMs: system.options.epochMs + system.now }
