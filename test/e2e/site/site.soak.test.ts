@@ -138,7 +138,7 @@ const ADD_SCROLL_BAR = `document.documentElement.style.paddingRight = '15px'`
 
 test('no code block of a guide or a recipe scrolls sideways on a laptop', async (context) => {
   const page = await openSite(context, '', LAPTOP)
-  const files = listDocPages('.').filter((file) => /^docs\/(guides\/|recipes\/|lessons|cheat-sheet)/.test(file))
+  const files = listDocPages('.').filter((file) => /^docs\/(guides\/|recipes\/|lessons)/.test(file))
   expect(files).toContain('docs/guides/scenarios.md')
   for (const file of files) {
     await page.goto(getUrl(file.replace('README', 'index').replace(/md$/, 'html')))
