@@ -15,5 +15,5 @@ test('a month of CronJobs passes, and its timeline labels the days', () => {
   expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
 
   const trace = new ClusterTrace().append(recorder.takeChunk())
-  expect(new Set(drawTimeline(trace).match(/>\d+d</g)).size).toBeGreaterThanOrEqual(10)
+  expect(new Set(drawTimeline(trace, { width: 1_200 }).match(/>\d+d</g)).size).toBeGreaterThanOrEqual(10)
 })
