@@ -205,7 +205,7 @@ export const clusterAutoscalerMachine = setup({
         filteringPods: 'Find waiting pods: that fit on no existing or ordered node',
         choosingPool: 'Grow one pool: the one that wastes least',
         findingUnneededNodes: 'Find unneeded nodes: at most half used, and their pods fit elsewhere',
-        startingRemovals: 'Remove any that are due: after 10 minutes',
+        startingRemovals: 'Remove if due: unneeded for 10 minutes',
       },
       owns: {
         idle: ['starting', 'growing', 'coolingDown', 'updatingSoftTaints', 'ending'],
