@@ -301,7 +301,8 @@ function describeExit(reader: DiagnosisReader, pod: Pod, status: ContainerStatus
   const kills = describeKills(reader, pod, status.name)
   const causes = describeFailedStart(reader, pod, status)
   if (status.restartCount === 0) return [`${container} ${exit}${state}${kills}`, ...causes]
-  return [`${container} has restarted ${status.restartCount} times${state}${kills}; it last ${exit}`, ...causes]
+  const restarts = status.restartCount === 1 ? 'once' : `${status.restartCount} times`
+  return [`${container} has restarted ${restarts}${state}${kills}; it last ${exit}`, ...causes]
 }
 
 /** Describes a running container. Its last exit comes first only if it keeps restarting, and is omitted if it is old. */

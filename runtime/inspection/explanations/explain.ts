@@ -66,8 +66,10 @@ export function explainObject(trace: ClusterTrace, reference: string, step = Inf
  * @param key The object whose name is shortened in the lines, for example to `the pod`.
  */
 export function explainChange(trace: ClusterTrace, change: Change, key = change.key): Explanation {
-  const diagnosis = { question: askAbout(change), changes: [change], notes: [] }
-  return render(new TraceSnapshot(trace, change.step), key, diagnosis)
+  const snapshot = new TraceSnapshot(trace, change.step)
+  // A removal only completes a deletion, which may have had quite another cause.
+  const deletion = change.topic === 'removal' ? snapshot.findDeletion(change.key) : undefined
+  return render(snapshot, key, { question: askAbout(change), changes: [deletion, change], notes: [] })
 }
 
 /** Explains what is wrong with the first of the objects that is gone or has a problem at the end of the trace. */

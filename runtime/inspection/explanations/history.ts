@@ -29,6 +29,7 @@ import { listNodeExclusions } from './nodes.ts'
 import {
   awaitFinalizers,
   findCreation,
+  findUnreportedStart,
   traceContainer,
   traceNodeLoss,
   tracePodTermination,
@@ -52,10 +53,16 @@ const REPEATED_REASONS = new Set<Blocker['reason']>(['WorkloadNotReady', 'Creati
 export const attachHistory = (snapshot: TraceSnapshot, blockers: readonly Blocker[]): History =>
   mergeHistories(
     ...blockers.flatMap((blocker) => [
-      { notes: REPEATED_REASONS.has(blocker.reason) ? [] : [blocker.message] },
+      { notes: REPEATED_REASONS.has(blocker.reason) ? [] : [describeBlocker(snapshot, blocker)] },
       traceBlocker(snapshot, blocker, blockers),
     ]),
   )
+
+/** A blocker is read from the status, which may contradict the recorded changes until the kubelet has reported them. */
+function describeBlocker(snapshot: TraceSnapshot, { reason, object, message }: Blocker): string {
+  const isOutdated = reason === 'ContainerNotReady' && findUnreportedStart(snapshot, object as Pod) !== undefined
+  return isOutdated ? `the kubelet has not reported this start yet, so the status still says that ${message}` : message
+}
 
 const from = (...changes: readonly (Change | undefined)[]): Partial<History> => ({ changes })
 

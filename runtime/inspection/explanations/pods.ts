@@ -16,6 +16,7 @@ import { STARTING_REASONS } from '#runtime/cluster-state/diagnosis/pods'
 import { getObjectCondition, isReady } from '#runtime/cluster-state/queries/views'
 import { getContainerStatuses, listBlockingContainers } from '#runtime/cluster-state/queries/workloads'
 import type { Change } from '../changes/types.ts'
+import { findAtStep } from '../trace/trace.ts'
 import { listNodeBlockers, listNodeExclusions } from './nodes.ts'
 import { listTemplateChanges } from './templates.ts'
 import { type History, isIntent, mergeHistories, SCHEDULER, type TraceSnapshot } from './trace-snapshot.ts'
@@ -210,6 +211,18 @@ export function findUnhealthyStart(snapshot: TraceSnapshot, change: Change): Cha
   return snapshot.findChange(pod, ({ topic, container }) => topic === 'start' && container === name)
 }
 
+/**
+ * Finds a start of the container that holds up a pod, if the pod has not been written since. The kubelet reports a start
+ * only after its next look at the runtime, so for up to a second the status describes the time before.
+ */
+export function findUnreportedStart(snapshot: TraceSnapshot, pod: Pod): Change | undefined {
+  const name = listBlockingContainers(pod)[0]?.name
+  const start = snapshot.findChange(pod, ({ topic, container }) => topic === 'start' && container === name)
+  if (start === undefined) return undefined
+  const lastWrite = findAtStep(snapshot.trace.objects.get(start.key) ?? [], snapshot.step)
+  return lastWrite !== undefined && lastWrite.step < start.step ? start : undefined
+}
+
 export function traceContainer(snapshot: TraceSnapshot, pod: Pod): History {
   const [status] = listBlockingContainers(pod)
   const latest = snapshot.findChange(pod, (change) => {
@@ -221,6 +234,11 @@ export function traceContainer(snapshot: TraceSnapshot, pod: Pod): History {
   const start = snapshot.findChange(pod, ({ topic }) => topic === 'start' || topic === 'spec' || topic === 'create')
   const references = status?.state?.waiting === undefined ? [] : listConfigurationReferences(pod)
   const edits = references.map((reference) => findConfigurationLoss(snapshot, reference))
-  const changes = [...listFailingTemplateChanges(snapshot, pod), latest ?? start, ...edits]
+  const changes = [
+    ...listFailingTemplateChanges(snapshot, pod),
+    latest ?? start,
+    findUnreportedStart(snapshot, pod),
+    ...edits,
+  ]
   return mergeHistories({ changes }, awaitKubelet(snapshot, pod))
 }

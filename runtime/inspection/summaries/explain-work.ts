@@ -166,7 +166,7 @@ function describeRelayedWork(trace: ClusterTrace, actor: number, step: number, t
     case 'etcd': {
       // The chart of etcd shows elections, so the question is about a write only if there has been none.
       const change = transition === undefined ? findLatest(({ kind }) => kind === 'write') : undefined
-      return change && { question: `Why did ${address} store its latest write, to ${change.objectName}?`, change }
+      return change && { question: `Why did ${address} store a write to ${change.objectName}?`, change }
     }
     case 'kube-proxy':
       if (transition === undefined) return undefined

@@ -74,13 +74,13 @@ test('an old crash explains neither a hanging init container nor a readiness gat
 })
 
 test.each([
-  [1, 1],
-  [2, 0],
-])('while a container runs after %i restarts, its exit is line %i', (restarts, index) => {
+  [1, 1, 'once'],
+  [2, 0, '2 times'],
+])('while a container runs after %i restarts, its exit is line %i', (restarts, index, count) => {
   const cluster = deploy(pod({ containers: [run('main', 'sleep 20; exit 1', { readinessProbe: FAILING })] }))
   cluster.runUntil((c) => c.pod('a').restarts === restarts)
   const lines = diagnose(cluster, 'pod/a', '5s').filter((line) => !line.includes('Event'))
-  expect(lines[index]).toBe(`container main has restarted ${restarts} times; it last ended with Error (exit code 1)`)
+  expect(lines[index]).toBe(`container main has restarted ${count}; it last ended with Error (exit code 1)`)
   expect(lines[1 - index]).toBe(NOT_READY)
 })
 

@@ -13,7 +13,7 @@ function describeWork({ address, work }: Props): string {
   if (work.idleMachine !== undefined) return 'The component has not done this work in this run yet.'
   const { main } = findComponentOfActor(address) ?? {}
   if (main?.count === 'one') return ''
-  return 'This is its latest work.'
+  return 'This is its latest notable work.'
 }
 
 /** The state of a component's process, above the chart of its work. */

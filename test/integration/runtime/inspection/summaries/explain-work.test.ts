@@ -6,6 +6,7 @@ import { findMainFlow } from '#runtime/diagrams/statechart/fit'
 import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import { listChanges } from '#runtime/inspection/changes/changes'
 import type { Explanation } from '#runtime/inspection/changes/types'
+import { explainChange, explainObject } from '#runtime/inspection/explanations/explain'
 import { selectSequence } from '#runtime/inspection/pictures/sequence'
 import { recordTrace } from '#runtime/inspection/recording/recorder'
 import {
@@ -95,7 +96,7 @@ test.each([
   ['coredns/network', 'restarted', /it has handled \d+ messages; the latest was ".+" from kube-apiserver at/],
   ['storage/network', 'restarted', /had no work in this run yet$/],
   ['kube-apiserver/cp-1', 'restarted', /^Why did kube-apiserver\/cp-1 get the request "patch pods.*kubectl annotate/s],
-  ['etcd/cp-1', 'restarted', /^Why did etcd\/cp-1 store its latest write, to Pod default\/other.*kubectl annotate/s],
+  ['etcd/cp-1', 'restarted', /^Why did etcd\/cp-1 store a write to Pod default\/other.*kubectl annotate/s],
   ['kube-controller-manager/cp-1', 'restarted', /^Why does Endpoint.*crash pod\/web/s],
   ['cloud-controller-manager/cp-1', 'restarted', /^Why did Service default\/web change.*kubectl expose/s],
   ['cloud-api/cloud', 'restarted', /^Why was the cloud asked to create or update the load balancer.*kubectl expose/s],
@@ -121,6 +122,37 @@ test.each([
   ['kubelet/node-1', 'stopped', /^Why is kubelet\/node-1 not running/],
 ] as const)('Why explains the chart of the actor %s (%s)', (address, moment, expected) => {
   expect(explainActorWork(trace, address, getStep(moment)).question).toMatch(expected)
+})
+
+test.each([
+  ['first start', 0, 'has not started yet'],
+  ['restart', 1, 'ended with Error'],
+])('after a %s, Why says that the status lags, until the kubelet has reported it', (_, index, status) => {
+  const changes = listChanges(trace).filter(({ key }) => key === 'pods/default/web')
+  const start = changes.filter(({ topic }) => topic === 'start')[index]
+  const report = changes.find(({ id, kind }) => start && id > start.id && kind === 'write')
+  assert(start && report)
+  const lines = explainObject(trace, 'pod/web', start.step).lines.slice(-2)
+  expect(lines.map(({ text }) => text)).toEqual([
+    expect.stringMatching(/^kubelet started container web/),
+    expect.stringMatching(`^the kubelet has not reported this start yet, .* ${status}`),
+  ])
+  expect(format(explainObject(trace, 'pod/web', report.step))).not.toContain('has not reported')
+})
+
+test('a removal is explained by its deletion, and not only by what allowed it to complete', () => {
+  const cluster = createCluster({ nodes: 1 })
+  cluster.kubectl('run web --image=nginx:1.27')
+  cluster.run('10s')
+  const trace = recordTrace(cluster, () => {
+    cluster.faults.powerOff('node-1')
+    cluster.kubectl('delete pod web --wait=false')
+    cluster.faults.powerOn('node-1')
+    cluster.run('15s')
+  })
+  const removal = listChanges(trace).find(({ key, topic }) => key === 'pods/default/web' && topic === 'removal')
+  assert(removal)
+  expect(format(explainChange(trace, removal))).toMatch(/kubectl delete pod web.*completed the deletion/s)
 })
 
 test('a component that has had no work says so', () => {
