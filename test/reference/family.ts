@@ -6,6 +6,8 @@ export interface UnmatchedRecording {
   /** How the replay differs from the recording, earliest difference first. */
   readonly differences: readonly string[]
 }
+/** By the name of a recording, the parameters of a run that has matched it. Their shape depends on the family. */
+export type MatchingRuns = Readonly<Record<string, unknown>>
 export interface FamilyResult {
   readonly area: string
   /** The folder or file below the area: `traces/deployment`, `template-hash`. */
@@ -16,6 +18,8 @@ export interface FamilyResult {
   /** All recordings, including those that cannot be replayed. */
   readonly total: number
   readonly misses: readonly UnmatchedRecording[]
+  /** The runs that searches have found. */
+  readonly matchingRuns: MatchingRuns
 }
 /** A set of recordings in one format. No file is read until `replay` is called. */
 export interface RecordingFamily {
@@ -29,12 +33,16 @@ export interface RecordingFamily {
 export interface ReplayOptions {
   /** Names of recordings that get only their first run. Tests pass the known failures, whose search would be in vain. */
   readonly skipSearch: readonly string[]
+  /** Runs to try before a search, from an earlier result. */
+  readonly matchingRuns?: MatchingRuns | undefined
 }
 
 /** The outcome for one recording. It matches if there are no differences. */
 export interface ReplayOutcome extends UnmatchedRecording {
   /** True if the first run differed and others were tried. */
   readonly searched?: boolean
+  /** The parameters of the run that a search has found. Only the families with long searches give them. */
+  readonly matchingRun?: unknown
 }
 
 /** The outcome for a recording that cannot be replayed, which counts as unmatched. */
@@ -81,5 +89,8 @@ export function summarizeOutcomes(area: string, family: string, outcomes: readon
     return differences.length === 0 ? [] : [{ name: occurrence === 1 ? name : `${name} #${occurrence}`, differences }]
   })
   const firstRun = outcomes.filter(({ differences, searched }) => differences.length === 0 && searched !== true).length
-  return { area, family, matched: outcomes.length - misses.length, firstRun, total: outcomes.length, misses }
+  const found = outcomes.filter(({ matchingRun }) => matchingRun !== undefined)
+  const matchingRuns = Object.fromEntries(found.map(({ name, matchingRun }) => [name, matchingRun]))
+  const total = outcomes.length
+  return { area, family, matched: total - misses.length, firstRun, total, misses, matchingRuns }
 }

@@ -6,6 +6,7 @@ import { Command } from '@commander-js/extra-typings'
 import { discoverFamilies, familyKey } from './families.ts'
 import type { FamilyResult, UnmatchedRecording } from './family.ts'
 import { compareWithKnownFailures, readKnownFailures, writeKnownFailures } from './known-failures.ts'
+import { writeMatchingRuns } from './matching-runs.ts'
 import { BUNDLED_RECORDINGS_DIR, getRecordingsDir } from './recording-files.ts'
 
 type Score = Pick<FamilyResult, 'matched' | 'firstRun' | 'total'>
@@ -21,7 +22,7 @@ const command = new Command('reference')
   .option('--misses', 'show how each unmatched recording differs')
   .option('--all', 'with --misses, show every difference in full')
   .option('--json', 'print JSON')
-  .option('--update', 'rewrite known-failures.json for the selected families')
+  .option('--update', 'rewrite known-failures.json and matching-runs.json for the selected families')
   .parse()
 const options = command.opts()
 const usesBundledRecordings = getRecordingsDir() === BUNDLED_RECORDINGS_DIR
@@ -42,9 +43,13 @@ for (const family of selected) {
   if (!options.json) printScore(familyKey(result), result)
   if (!options.json && options.misses) process.stdout.write(result.misses.map(formatMiss).join(''))
   if (usesBundledRecordings && family.isSlow !== true) checkKnownFailures(result)
+  if (options.update) writeMatchingRuns(familyKey(result), result.matchingRuns)
 }
 if (options.json) {
-  const scores = results.map(({ misses, ...score }) => ({ ...score, unmatched: misses.map(({ name }) => name) }))
+  const scores = results.map(({ misses, matchingRuns: _, ...score }) => ({
+    ...score,
+    unmatched: misses.map(({ name }) => name),
+  }))
   process.stdout.write(`${JSON.stringify({ families: scores, supportingFiles })}\n`)
 } else printSummary()
 

@@ -133,3 +133,14 @@ function swapWithNextWrite(
 }
 const getPatchedSpecFields = ({ patch }: RecordedObjectChange): string =>
   Object.keys((patch?.['spec'] ?? {}) as object).join()
+
+test('a stored run replaces the search only if it matches', () => {
+  const path = join(BUNDLED_RECORDINGS_DIR, 'controllers/traces/replicaset/rs-min-ready.json')
+  const trace = readJsonFile<ControllerTrace>(path) as ControllerTrace
+  const delays = loadTimingComparators(BUNDLED_RECORDINGS_DIR)(trace)
+  const { run } = findBestReplay(trace, delays)
+  const likelyRun = { ...run }
+  expect(findBestReplay(trace, delays, { likelyRun }).run).toBe(likelyRun)
+  const tooLate = { ...run, loopback: { baseMs: 500, jitterMs: 0 } }
+  expect(findBestReplay(trace, delays, { likelyRun: tooLate })).toMatchObject({ run, differences: [] })
+})

@@ -32,16 +32,6 @@ const LOOP_PERIODS_MS: Readonly<Record<string, number>> = {
 }
 const BUDGET = SEARCH_BUDGET.controllers
 const SEEDS = Array.from({ length: BUDGET.seeds }, (_, i) => 7 + i)
-/**
- * The seed with which each of the longest searches has ended, as `findBestReplay` returns it. Trying it before the other
- * seeds changes only the order of the runs, so an outdated entry costs time, and never decides whether a trace matches.
- */
-const LIKELY_SEEDS: Readonly<Record<string, number>> = {
-  'deploy-roll-pct-rounding': 10,
-  'node-zone-partial': 24,
-  'node-zone-rate': 13,
-  'throttle-deploys-30': 13,
-}
 
 /** Yields the parameters of each run to try. The caller passes each run's result to `next()`. */
 export function* generateReplayParameters(trace: ControllerTrace): Generator<ReplayParameters, void, ReplayAttempt> {
@@ -63,8 +53,7 @@ export function* generateReplayParameters(trace: ControllerTrace): Generator<Rep
     if (trace.category in LOOP_PERIODS_MS) alignedPhaseMs = realigned(attempt)
     yield { ...attempt.run, phaseMs: realigned(attempt) }
   }
-  const isLikely = (each: number): boolean => each === LIKELY_SEEDS[trace.name]
-  for (const otherSeed of seeds.toSorted((a, b) => Number(isLikely(b)) - Number(isLikely(a))))
+  for (const otherSeed of seeds)
     for (const latency of BUDGET.latencies) yield { seed: otherSeed, loopback: latency, phaseMs: alignedPhaseMs }
 }
 

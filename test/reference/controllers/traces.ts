@@ -20,7 +20,7 @@ const MODELLED_WRITERS: ReadonlySet<string> = new Set([
 export const createControllerTraceFamily = (category: string): RecordingFamily => ({
   area: 'controllers',
   family: `traces/${category}`,
-  replay(folder, { skipSearch }) {
+  replay(folder, { skipSearch, matchingRuns }) {
     const path = join(folder, 'controllers', 'traces', category)
     const delays = loadTimingComparators(folder)
     const outcomes = listBaseNames(path, '.json').map((name): ReplayOutcome => {
@@ -28,8 +28,12 @@ export const createControllerTraceFamily = (category: string): RecordingFamily =
         const trace = readJsonFile<ControllerTrace>(join(path, `${name}.json`)) as ControllerTrace
         const unmodelled = findUnmodelledWriters(trace)
         if (unmodelled.length > 0) return createUnreplayableOutcome(name, `not modelled: ${unmodelled.join(', ')}`)
-        const attempt = findBestReplay(trace, delays(trace), skipSearch.includes(name) ? 1 : UNLIMITED_RUNS)
-        return { name, differences: attempt.differences.map(({ text }) => text), searched: attempt.searched }
+        const { run, searched, differences } = findBestReplay(trace, delays(trace), {
+          maxRuns: skipSearch.includes(name) ? 1 : UNLIMITED_RUNS,
+          likelyRun: matchingRuns?.[name] as ReplayParameters | undefined,
+        })
+        const matchingRun = searched && differences.length === 0 ? run : undefined
+        return { name, differences: differences.map(({ text }) => text), searched, matchingRun }
       } catch (error) {
         return createUnreplayableOutcome(name, error)
       }
@@ -51,13 +55,20 @@ export interface ReplaySearchResult {
   readonly searched: boolean
   readonly differences: readonly TraceDifference[]
 }
+interface ReplaySearchOptions {
+  readonly maxRuns?: number
+  /** A run to try before the search. */
+  readonly likelyRun?: ReplayParameters | undefined
+}
 /** Returns the first run that matches the trace, or else the run with the fewest differences. */
 export function findBestReplay(
   trace: ControllerTrace,
   delays: TimingComparator,
-  maxRuns = UNLIMITED_RUNS,
+  { maxRuns = UNLIMITED_RUNS, likelyRun }: ReplaySearchOptions = {},
 ): ReplaySearchResult {
   const expected = normalizeTimeline(buildRecordedTimeline(trace))
+  if (likelyRun !== undefined && replayAndDiff(trace, likelyRun, expected, delays).length === 0)
+    return { run: likelyRun, searched: true, differences: [] }
   const runs = generateReplayParameters(trace)
   let next = runs.next()
   let best: ReplaySearchResult | undefined

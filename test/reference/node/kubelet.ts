@@ -4,7 +4,13 @@
  */
 
 import { join } from 'node:path'
-import { createCaseFamily, createUnreplayableOutcome, type RecordingFamily, type ReplayOutcome } from '../family.ts'
+import {
+  createCaseFamily,
+  createUnreplayableOutcome,
+  type RecordingFamily,
+  type ReplayOptions,
+  type ReplayOutcome,
+} from '../family.ts'
 import { readJsonLines } from '../recording-files.ts'
 import { SEARCH_BUDGET } from '../search-budget.ts'
 import {
@@ -24,6 +30,13 @@ import {
 
 const BUDGET = SEARCH_BUDGET.kubelet
 
+/** What a search varies. */
+interface KubeletRunParameters {
+  readonly seed: number
+  readonly phaseMs: number
+  readonly reseeds: readonly (readonly [atSeconds: number, salt: number])[]
+}
+
 export const createKubeletFamily = (file: string): RecordingFamily =>
   createCaseFamily(
     'node',
@@ -36,7 +49,7 @@ export const createKubeletFamily = (file: string): RecordingFamily =>
         stability: secondRuns.find(({ name }) => name === scenario.name),
       }))
     },
-    ({ name, scenario, stability }, { skipSearch }) => replayScenario(scenario, stability, !skipSearch.includes(name)),
+    ({ scenario, stability }, options) => replayScenario(scenario, stability, options),
   )
 
 /**
@@ -46,28 +59,39 @@ export const createKubeletFamily = (file: string): RecordingFamily =>
 function replayScenario(
   scenario: KubeletScenario,
   stability: KubeletRerunRecord | undefined,
-  search: boolean,
+  { skipSearch, matchingRuns }: ReplayOptions,
 ): ReplayOutcome {
   const { name } = scenario
   const unsupported = findUnsupportedScenarioFeatures(scenario)
   if (unsupported.length > 0) return createUnreplayableOutcome(name, `unsupported: ${unsupported.join(', ')}`)
   const runs = extractRecordedRuns(scenario, stability)
+  const isMatch = (actual: KubeletObservations): boolean =>
+    runs.some((run) => diffKubeletRun(actual, scenario, run).length === 0)
+  const likelyRun = matchingRuns?.[name] as KubeletRunParameters | undefined
+  if (likelyRun !== undefined && isMatch(repeatRun(scenario, likelyRun)))
+    return { name, differences: [], searched: true, matchingRun: likelyRun }
   let fewestDifferences: readonly string[] | undefined
   for (const run of runs)
     for (const [seed, phaseMs] of BUDGET.starts) {
       const start = KubeletScenarioReplay.create(scenario, seed, phaseMs)
       const actual = start.fork().runToEnd()
       if (fewestDifferences === undefined) {
-        if (runs.some((recordedRun) => diffKubeletRun(actual, scenario, recordedRun).length === 0))
-          return { name, differences: [] }
-        if (!search) return { name, differences: diffKubeletRun(actual, scenario, run) }
+        if (isMatch(actual)) return { name, differences: [] }
+        if (skipSearch.includes(name)) return { name, differences: diffKubeletRun(actual, scenario, run) }
       }
       const differences = searchJitter(start, actual, scenario, run)
-      if (differences.length === 0) return { name, differences, searched: true }
+      const matchingRun: KubeletRunParameters = { seed, phaseMs, reseeds: start.reseeds }
+      if (differences.length === 0) return { name, differences, searched: true, matchingRun }
       if (fewestDifferences === undefined || differences.length < fewestDifferences.length)
         fewestDifferences = differences
     }
   return { name, differences: fewestDifferences ?? [], searched: true }
+}
+
+function repeatRun(scenario: KubeletScenario, { seed, phaseMs, reseeds }: KubeletRunParameters): KubeletObservations {
+  const replay = KubeletScenarioReplay.create(scenario, seed, phaseMs)
+  for (const [atSeconds, salt] of reseeds) replay.scheduleReseed(atSeconds, salt)
+  return replay.runToEnd()
 }
 
 function searchJitter(

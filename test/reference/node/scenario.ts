@@ -131,7 +131,7 @@ export class KubeletScenarioReplay {
   private readonly startedAt: number
   private readonly observer: PodObserver
   private completedActions: number
-  private readonly reseeds: (readonly [at: number, salt: number])[] = []
+  readonly reseeds: (readonly [at: number, salt: number])[] = []
   private appliedReseeds = 0
 
   private constructor(
