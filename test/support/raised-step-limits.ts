@@ -25,6 +25,8 @@ const BUSY_LOOK_AHEAD = 'The cluster never becomes idle, so the default look-ahe
 const NO_SKIPPING = 'The test compares with a run that skips no idle time.'
 const MODEL_PATHS = 'The test runs several paths of a model, each with its stability windows.'
 const RECORDING = 'The replay lasts as long as the recording of the real cluster.'
+const RECORDING_SEARCH =
+  'A search follows if a stored run no longer matches its recording. `npm run reference -- --update` stores new runs.'
 
 export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   {
@@ -331,12 +333,6 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     reason: FAILING_SEARCH,
   },
   {
-    file: 'test/integration/runtime/testing/engine/api-warnings.test.ts',
-    tests: /the warning of its setup once/,
-    steps: 110_000,
-    reason: 'A pod never becomes ready, so each run of the model uses up the budget of its look-ahead.',
-  },
-  {
     file: 'test/integration/runtime/testing/engine/look-ahead/late-failures.test.ts',
     tests: /has used up its steps/,
     steps: 50_000,
@@ -498,15 +494,15 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/reference/controllers/controllers.test.ts',
     tests: /matches except/,
     steps: 360_000,
-    reason: RECORDING,
+    reason: RECORDING_SEARCH,
   },
   { file: 'test/reference/faults/faults.test.ts', tests: /matches except/, steps: 140_000, reason: RECORDING },
   {
     file: 'test/reference/node/node-object.test.ts',
     tests: /the setup of the file/,
-    steps: 150_000,
+    steps: 80_000,
     reason: 'The setup tries seeds and phases until a run agrees with the recording.',
   },
-  { file: 'test/reference/node/node.test.ts', tests: /matches except/, steps: 540_000, reason: RECORDING },
+  { file: 'test/reference/node/node.test.ts', tests: /matches except/, steps: 540_000, reason: RECORDING_SEARCH },
   { file: 'test/reference/verdicts/verdicts.test.ts', tests: /cron-forbid/, steps: 50_000, reason: RECORDING },
 ]

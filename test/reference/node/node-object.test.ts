@@ -14,10 +14,13 @@ const swapWithNext = <T>(items: readonly T[], i: number): readonly T[] =>
   items.map((item, k) => (k === i ? items[i + 1] : k === i + 1 ? items[i] : item) as T)
 const without = <T>(items: readonly T[], i: number): readonly T[] => items.filter((_, k) => k !== i)
 
+function findMatchingRun(): NodeRegistrationRun | undefined {
+  for (const run of generateNodeRegistrationRuns(recorded)) if (listUnmatched(run, recorded).length === 0) return run
+  return undefined
+}
+
 describe('node registration comparison', () => {
-  const actual = [...generateNodeRegistrationRuns(recorded)].find(
-    (run) => listUnmatched(run, recorded).length === 0,
-  ) as NodeRegistrationRun
+  const actual = findMatchingRun() as NodeRegistrationRun
   const listUnmatchedWith = (overrides: Partial<NodeRegistrationRecording>): readonly string[] =>
     listUnmatched(actual, { ...recorded, ...overrides })
   const { registration, events, lease, nodeStatusWrites_t: times } = recorded

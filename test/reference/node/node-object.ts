@@ -87,14 +87,16 @@ export function* generateNodeRegistrationRuns(
   const end = Math.max(...recorded.nodeStatusWrites_t, ...recorded.lease.renewals_t, REGISTRATION_SECONDS) + 12
   for (const seed of SEEDS) {
     const ready = createClusterWithoutNode(seed, nodeConfig)
-    const attempts = phasesMs.map((phase) => {
+    let best = { cluster: ready, unmatchedCount: Number.POSITIVE_INFINITY }
+    for (const phase of phasesMs) {
       const cluster = ready.fork()
       cluster.run(`${phase}ms`)
       const outcomes = [...compareFirstMinute(runNodeRegistration(cluster.fork(), [], REGISTRATION_SECONDS), recorded)]
-      return { cluster, unmatchedCount: countUnmatched(outcomes) }
-    })
-    const [first] = attempts.toSorted((a, b) => a.unmatchedCount - b.unmatchedCount)
-    if (first !== undefined) yield runNodeRegistration(first.cluster, pulls, end)
+      const unmatchedCount = countUnmatched(outcomes)
+      if (unmatchedCount < best.unmatchedCount) best = { cluster, unmatchedCount }
+      if (unmatchedCount === 0) break
+    }
+    yield runNodeRegistration(best.cluster, pulls, end)
   }
 }
 

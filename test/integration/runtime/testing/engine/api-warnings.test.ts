@@ -117,7 +117,8 @@ test('a model gets the warning of its setup once', async () => {
     machine: createMachine({ initial: 'a', states: { a: { on: { left: 'b', right: 'c' } }, b: {}, c: {} } }),
     setup() {
       const cluster = deployed.fork()
-      cluster.apply(MILLIBYTES)
+      // A pod with this limit would never become ready, and each run would follow its retries.
+      cluster.apply(MILLIBYTES.replace('replicas: 1', 'replicas: 0'))
       return cluster
     },
     events: { left: (cluster) => cluster.apply(configMap('b')), right: (cluster) => cluster.apply(configMap('c')) },
