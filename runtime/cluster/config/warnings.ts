@@ -78,7 +78,7 @@ export const WARNINGS = {
   'stale-status': {
     group: 'Conditions',
     meaning:
-      'An `always` condition read the status of an object while nothing was updating it, for example because the control plane was down. A Deployment then keeps its last status, and can look available although its pods are gone. An `always` condition or an assertion also gets this warning if your test has stopped a controller, and the status disagrees with the objects that it summarizes.',
+      'An `always` condition read the status of an object while nothing was updating it, for example because the control plane was down. A Deployment then keeps its last status, and can look available although its pods are gone. An `always` condition, a `runUntil` or an assertion also gets this warning if your test has stopped a controller, and the status disagrees with the objects that it summarizes.',
     cure: "End the fault earlier, or check the pods or requests from `traffic()` in place of a status. To test that a status is frozen, read the workload's `pods` in the same check.",
     subject: CONDITION,
   },

@@ -356,11 +356,15 @@ export class RunConditions {
     return eventually
   }
 
-  /** Warns of each `always` that has rested on a stale status, or ends on one that the control plane cannot update. */
+  /**
+   * Warns of each `always` or `runUntil` that has rested on a stale status, and of each `always` that ends on one that
+   * the control plane cannot update.
+   */
   private warnOfStaleStatuses(freshness: StatusFreshness | undefined): void {
-    const active = new Set(this.activeAlways)
-    for (const condition of this.conditions.filter(({ kind }) => kind === 'always')) {
-      const problem = freshness && active.has(condition) ? condition.findStaleness(freshness) : condition.staleStatus
+    const invariants = this.conditions.filter(({ kind }) => kind === 'always')
+    for (const condition of [...invariants, ...this.run.names.waits]) {
+      const isActive = condition instanceof Condition && this.activeAlways.has(condition)
+      const problem = freshness && isActive ? condition.findStaleness(freshness) : condition.staleStatus
       if (problem === undefined) continue
       this.run.warn(
         condition.createWarning('stale-status', {

@@ -151,7 +151,13 @@ export class NameTracker implements QueryListener<Cluster> {
   onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, Reads] {
     const reads = new Reads(cluster, 'wait', name)
     this.waits.push(reads)
-    return [() => this.track(reads, cluster, evaluate), reads]
+    const tracked = (): boolean | undefined => {
+      const result = this.track(reads, cluster, evaluate)
+      // The wait ends at its first true result.
+      if (result === true) reads.staleStatus = reads.findStaleStatus()
+      return result
+    }
+    return [tracked, reads]
   }
 
   /**

@@ -11,6 +11,7 @@
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import type { ApiObject } from '#protocol/objects'
 import { BlindSpots } from '#runtime/actor-system/handles/blind-spots'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { WarningName } from '#runtime/cluster/config/warnings'
@@ -24,6 +25,7 @@ import {
 } from '#runtime/cluster-state/queries/reads'
 import { toReleaseSecretName } from '#runtime/cluster-state/queries/release-view'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
+import { type StaleField, StaleFields } from '../evaluation/stopped-controllers.ts'
 import type { DiagnosticInput, WarningAdvice, WarningInput } from '../verdict.ts'
 
 export interface NamedObject {
@@ -45,6 +47,10 @@ export class Reads extends ReadLog {
   readsLists = false
   /** Whether the condition read a status that kube-controller-manager maintains, which is stale while that is down. */
   readsControlledStatus = false
+  /**
+   * Why the result was true only according to a stale status: that of the last evaluation or, for an `always`, of any.
+   */
+  staleStatus: string | undefined
   /** The object that the condition queried last. In `a && b`, the last query decides the result. */
   object: string | null = null
   /** The fields that the last evaluation read from views such as `cluster.deployment('web')`, in order. */
@@ -189,6 +195,22 @@ export class Reads extends ReadLog {
     return { ...this.describe(remark), object }
   }
 
+  /**
+   * Returns why a status is stale, if the last evaluation was true, but would not have been with the actual values.
+   * Endpoints must also do without their dead addresses, because the number of those may happen to be right.
+   */
+  findStaleStatus(): string | undefined {
+    const fields = this.readsObjects ? StaleFields.find(this.cluster) : undefined
+    if (fields === undefined) return undefined
+    let readsEndpoints = false
+    const problem = this.findDecisiveStaleField(fields, ({ actual, reachable }) => {
+      readsEndpoints ||= reachable !== undefined
+      return actual
+    })
+    if (problem !== undefined || !readsEndpoints) return problem
+    return this.findDecisiveStaleField(fields, ({ actual, reachable }) => reachable ?? actual)
+  }
+
   /** Returns a warning if the condition may be a constant, such as a field of an object that was fetched earlier. */
   findConstantResult(): WarningInput | undefined {
     if (this.readsTestedCluster || this.results.size !== 1) return undefined
@@ -303,6 +325,27 @@ export class Reads extends ReadLog {
   describe(remark: string): DiagnosticInput {
     const { kind, name, object } = this
     return { kind, property: name, object, message: `${kind === 'wait' ? 'runUntil' : kind}: ${name} (${remark})` }
+  }
+
+  /** Repeats the last evaluation with the value of `replace` for each stale field, and returns the problem if it matters. */
+  private findDecisiveStaleField(fields: StaleFields, replace: (stale: StaleField) => unknown): string | undefined {
+    const podReads = this.fields.filter(({ field }) => POD_LIST_FIELDS.includes(field))
+    let problem: string | undefined
+    const correct = (stale: StaleField | undefined, value: unknown): unknown => {
+      if (stale === undefined || podReads.some(({ target }) => stale.isShownBy(target))) return value
+      problem ??= stale.problem
+      return replace(stale)
+    }
+    const replaceFieldRead = ({ target, field, value }: FieldRead) =>
+      correct(fields.findInRead({ ...target, field, value }), value)
+    const isStillTrue = this.repeatEvaluation({
+      replaceFieldRead,
+      replaceField: (object, field, value) => correct(fields.findInView(object, field, value), value),
+      replaceData: (data, actorId) => (actorId === undefined ? fields.intercept(data as ApiObject, correct) : data),
+    })
+    // A condition that takes time cannot be repeated, so any stale field counts that it has read from a view.
+    if (isStillTrue === undefined) for (const read of this.fields) replaceFieldRead(read)
+    return isStillTrue ? undefined : problem
   }
 
   /**

@@ -11,13 +11,14 @@ import type { ResourceQuota } from '#api/quota/usage'
 import { getPdbStatus } from '#api/scheduling/disruption-budget'
 import { findResourceByKind, findResourceByName } from '#api/schema/schema'
 import type { Features } from '#api/versions/features'
+import { semanticEqual } from '#base/collections/equality'
 import { isControlledBy } from '#client/controller/owner-references'
-import { isPodActive, isPodAvailable, isPodReady } from '#client/controller/pod-utils'
+import { isPodActive, isPodReady } from '#client/controller/pod-utils'
 import { groupDaemonPodsByNode } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/pods-by-node'
 import { countDaemonSetNodes } from '#machines/control-plane/kube-controller-manager/controllers/daemonset/status'
 import { calculateDeploymentStatus } from '#machines/control-plane/kube-controller-manager/controllers/deployment/progress'
 import { findNewReplicaSet } from '#machines/control-plane/kube-controller-manager/controllers/deployment/replica-sets'
-import { countHealthyPods } from '#machines/control-plane/kube-controller-manager/controllers/disruption/evaluate'
+import { evaluatePdb } from '#machines/control-plane/kube-controller-manager/controllers/disruption/evaluate'
 import { computeDesiredEndpoints } from '#machines/control-plane/kube-controller-manager/controllers/endpoints/desired-endpoints'
 import { podToEndpoint } from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/endpoint'
 import { SERVICE_NAME_LABEL } from '#machines/control-plane/kube-controller-manager/controllers/endpointslice/slice'
@@ -26,13 +27,17 @@ import {
   isPodFailed,
   isPodSucceeded,
 } from '#machines/control-plane/kube-controller-manager/controllers/job/pods'
+import { evaluateBoundClaim } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/evaluate-claim'
+import { evaluateVolumeBinding } from '#machines/control-plane/kube-controller-manager/controllers/persistentvolume-binder/evaluate-volume'
+import { countReplicaSetPods } from '#machines/control-plane/kube-controller-manager/controllers/replicaset/counts'
 import { recomputeQuotaStatus } from '#machines/control-plane/kube-controller-manager/controllers/resourcequota/status'
+import { calculateStatefulSetStatus } from '#machines/control-plane/kube-controller-manager/controllers/statefulset/status'
 import { shouldPodBeInEndpoints } from '#machines/control-plane/kube-controller-manager/endpoint-tracking/pod'
+import type { InformerCaches } from '#protocol/cache'
 import {
   type ApiObject,
   type autoscaling,
   type CronJob,
-  type core,
   type DaemonSet,
   type Deployment,
   type EndpointSlice,
@@ -40,10 +45,13 @@ import {
   type Job,
   type Node,
   objectKey,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
   type Pod,
   type PodDisruptionBudget,
   type ReplicaSet,
   type Service,
+  type StatefulSet,
 } from '#protocol/objects'
 import type { ObjectReader } from '#runtime/cluster-state/queries/object-reader'
 import { selectsPod } from '#runtime/cluster-state/queries/pod-templates'
@@ -58,8 +66,15 @@ export interface StatusSource {
   readonly clockMs: number
 }
 
-/** The stored and the actual value of each field. A field belongs to the status, to the object itself or to its view. */
-type Comparison = Readonly<Record<string, { readonly stored: unknown; readonly actual: unknown }>>
+export interface FieldValues {
+  readonly stored: unknown
+  readonly actual: unknown
+  /** For a list of endpoints, the stored ones that are actual too. Requests reach only those. */
+  readonly reachable?: unknown
+}
+
+/** The values of each field. A field belongs to the status, to the object itself or to its view. */
+type Comparison = Readonly<Record<string, FieldValues>>
 
 interface SummarizedKind {
   /** The controllers that keep the fields current. */
@@ -101,7 +116,7 @@ const compareFields = (stored: object | undefined, actual: Fields): Comparison =
   )
 
 /** Also compares the fields that the view of a workload derives from its status, such as `available`. */
-function compareWorkload(workload: Deployment | DaemonSet, actual: Fields): Comparison {
+function compareWorkload(workload: Deployment | StatefulSet | DaemonSet, actual: Fields): Comparison {
   const corrected = { ...workload, status: { ...workload.status, ...actual } } as Deployment
   const { image: _, ...view } = summarizeReplicas(corrected, {})
   return {
@@ -113,20 +128,20 @@ function compareWorkload(workload: Deployment | DaemonSet, actual: Fields): Comp
 const listOwned = <T>({ reader }: StatusSource, resource: string, owner: ApiObject): T[] =>
   reader.list(resource, owner.metadata.namespace).filter((child) => isControlledBy(child, owner)) as T[]
 
-const listSelectedPods = ({ reader }: StatusSource, owner: Service | PodDisruptionBudget): Pod[] =>
+const listSelectedPods = ({ reader }: StatusSource, owner: Service): Pod[] =>
   (reader.list('pods', owner.metadata.namespace) as Pod[]).filter((pod) => selectsPod(owner, pod))
 
 const toMap = <T extends ApiObject>(objects: readonly T[]): SortedMap<T> =>
   SortedMap.of(objects.map((object) => [objectKey(object), object] as const))
 
-const countPods = ({ spec }: ReplicaSet | Deployment, pods: readonly Pod[], clockMs: number) => ({
-  replicas: pods.length,
-  readyReplicas: pods.filter(isPodReady).length,
-  availableReplicas: pods.filter((pod) => isPodAvailable(pod, spec.minReadySeconds ?? 0, clockMs)).length,
-})
-
-const countActivePods = (set: ReplicaSet, source: StatusSource) =>
-  countPods(set, listOwned<Pod>(source, 'pods', set).filter(isPodActive), source.clockMs)
+function countActivePods(set: ReplicaSet, source: StatusSource) {
+  const { active, ready, available } = countReplicaSetPods(
+    set,
+    toMap(listOwned<Pod>(source, 'pods', set)),
+    source.clockMs,
+  )
+  return { replicas: active, readyReplicas: ready, availableReplicas: available }
+}
 
 function compareReplicaSet(set: ReplicaSet, source: StatusSource): Comparison {
   return compareFields(set.status, countActivePods(set, source))
@@ -157,16 +172,16 @@ function compareDeployment(deployment: Deployment, source: StatusSource): Compar
   })
 }
 
-/** Unlike a ReplicaSet, a StatefulSet counts its terminating pods, except as updated. */
-function compareStatefulSet(set: Deployment, source: StatusSource): Comparison {
+function compareStatefulSet(set: StatefulSet, source: StatusSource): Comparison {
   const pods = listOwned<Pod>(source, 'pods', set)
-  const revision = (set.status as Fields | undefined)?.['updateRevision']
-  const isUpdated = ({ metadata }: Pod): boolean =>
-    metadata.deletionTimestamp === undefined && metadata.labels?.['controller-revision-hash'] === revision
-  return compareWorkload(set, {
-    ...countPods(set, pods, source.clockMs),
-    updatedReplicas: pods.filter(isUpdated).length,
-  })
+  const revisions = {
+    current: set.status?.currentRevision ?? '',
+    updated: set.status?.updateRevision ?? '',
+    collisions: 0,
+  }
+  const status = calculateStatefulSetStatus(set, pods, revisions, 0, source.clockMs, source.features)
+  const { replicas, readyReplicas, availableReplicas, updatedReplicas } = status
+  return compareWorkload(set, { replicas, readyReplicas, availableReplicas, updatedReplicas })
 }
 
 function compareDaemonSet(set: DaemonSet, source: StatusSource): Comparison {
@@ -208,15 +223,21 @@ function compareCronJob(cronJob: CronJob, source: StatusSource): Comparison {
   return actual.length === stored.length ? {} : { active: { stored, actual } }
 }
 
-function compareBudget(budget: PodDisruptionBudget, source: StatusSource): Comparison {
-  const { disruptedPods = {}, desiredHealthy = 0, expectedPods = 0 } = getPdbStatus(budget)
-  const currentHealthy = countHealthyPods(
-    listSelectedPods(source, budget),
-    disruptedPods as Record<string, string>,
-    source.clockMs,
+/** The resources from which the disruption controller counts the pods of a budget, and how many it expects. */
+const BUDGET_RESOURCES = ['pods', 'replicationcontrollers', 'replicasets.apps', 'deployments.apps', 'statefulsets.apps']
+
+/** A budget is not compared if it needs the scale of a custom resource, which the controller would have to request. */
+function compareBudget(budget: PodDisruptionBudget, { reader, clockMs }: StatusSource): Comparison {
+  const caches = BUDGET_RESOURCES.map((name) => [
+    name,
+    { objects: toMap(reader.list(name, budget.metadata.namespace)) },
+  ])
+  const { updated } = evaluatePdb(budget, Object.fromEntries(caches) as InformerCaches, {}, clockMs)
+  if (updated === undefined) return {}
+  const { currentHealthy, desiredHealthy, expectedPods, disruptionsAllowed } = getPdbStatus(
+    updated as PodDisruptionBudget,
   )
-  const disruptionsAllowed = expectedPods <= 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy)
-  return compareFields(budget.status, { currentHealthy, disruptionsAllowed })
+  return compareFields(budget.status, { currentHealthy, desiredHealthy, expectedPods, disruptionsAllowed })
 }
 
 /** `currentReplicas` is the `spec.replicas` of the target. */
@@ -256,7 +277,13 @@ function compareEndpoints(endpoints: Endpoints, source: StatusSource): Compariso
     undefined,
     source.features,
   )
-  return desired === undefined ? {} : { subsets: { stored: endpoints.subsets, actual: desired.subsets } }
+  // The controller also writes the object when only the labels of the Service have changed.
+  if (desired === undefined || semanticEqual(endpoints.subsets, desired.subsets)) return {}
+  const ips = desired.subsets?.flatMap(({ addresses = [] }) => addresses.map(({ ip }) => ip)) ?? []
+  const reachable = endpoints.subsets
+    ?.map((subset) => ({ ...subset, addresses: subset.addresses?.filter(({ ip }) => ips.includes(ip)) ?? [] }))
+    .filter(({ addresses, notReadyAddresses }) => addresses.length > 0 || notReadyAddresses !== undefined)
+  return { subsets: { stored: endpoints.subsets, actual: desired.subsets, reachable } }
 }
 
 /** Compares the ready addresses in all slices of a Service. `slice` has the endpoints that the pods give. */
@@ -269,7 +296,8 @@ function compareSlices(service: Service, source: StatusSource) {
   const slices = selectSlices(source.reader.list('endpointslices', service.metadata.namespace), service)
   const stored = listReadyAddresses(slices, service)
   const actual = listReadyAddresses([slice], service)
-  return String(stored) === String(actual) ? undefined : { stored, actual, slice }
+  if (String(stored) === String(actual)) return undefined
+  return { stored, actual, reachable: stored.filter((address) => actual.includes(address)), slice }
 }
 
 function compareService({ metadata }: Service, source: StatusSource): Comparison {
@@ -280,19 +308,26 @@ function compareService({ metadata }: Service, source: StatusSource): Comparison
 
 function compareSlice({ metadata, addressType, endpoints }: EndpointSlice, source: StatusSource): Comparison {
   const service = findSelectingService(source, metadata.labels?.[SERVICE_NAME_LABEL], metadata.namespace)
-  const actual = service && compareSlices(service, source)?.slice
-  return actual?.addressType === addressType ? { endpoints: { stored: endpoints, actual: actual.endpoints } } : {}
+  const compared = service && compareSlices(service, source)
+  if (compared === undefined || compared.slice.addressType !== addressType) return {}
+  const reachable = endpoints?.filter(
+    ({ addresses: [address = ''], conditions }) => conditions?.ready === false || compared.reachable.includes(address),
+  )
+  return { endpoints: { stored: endpoints, actual: compared.slice.endpoints, reachable } }
 }
 
-function compareVolume({ spec, status }: core.PersistentVolume, { reader }: StatusSource): Comparison {
-  if (status?.phase !== 'Bound') return {}
-  const { name = '', namespace, uid } = spec?.claimRef ?? {}
-  const isClaimed = reader.find('persistentvolumeclaims', name, namespace)?.metadata.uid === uid
-  return compareFields(status, { phase: isClaimed ? 'Bound' : 'Released' })
+function compareVolume(volume: PersistentVolume, { reader }: StatusSource): Comparison {
+  if (volume.status?.phase !== 'Bound') return {}
+  const { name = '', namespace } = volume.spec.claimRef ?? {}
+  const claim = reader.find('persistentvolumeclaims', name, namespace) as PersistentVolumeClaim | undefined
+  return evaluateVolumeBinding(volume, claim) === 'released' ? compareFields(volume.status, { phase: 'Released' }) : {}
 }
 
-function compareClaim({ spec, status }: core.PersistentVolumeClaim, { reader }: StatusSource): Comparison {
-  if (status?.phase !== 'Bound') return {}
-  const hasVolume = reader.find('persistentvolumes', spec?.volumeName ?? '') !== undefined
-  return compareFields(status, { phase: hasVolume ? 'Bound' : 'Lost' })
+function compareClaim(claim: PersistentVolumeClaim, { reader }: StatusSource): Comparison {
+  if (claim.status?.phase !== 'Bound') return {}
+  const { volumeName = '' } = claim.spec
+  const volume = reader.find('persistentvolumes', volumeName) as PersistentVolume | undefined
+  return evaluateBoundClaim(claim, volumeName, volume).is === 'lost'
+    ? compareFields(claim.status, { phase: 'Lost' })
+    : {}
 }

@@ -7,17 +7,14 @@
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ResourceInfo } from '#api/schema/schema'
-import type { ApiObject } from '#protocol/objects'
 import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { StatusFreshness } from '#runtime/cluster/waits/waiting'
 import { type Attempt, evaluateClusterPredicate, NoDataError } from '#runtime/cluster-state/condition'
 import type { ObjectMirror } from '#runtime/cluster-state/queries/object-mirror'
-import type { FieldRead } from '#runtime/cluster-state/queries/reads'
 import type { NameTracker } from '../coverage/names.ts'
 import { Reads } from '../coverage/reads.ts'
 import { describeAssertion, RunEndedError } from '../errors.ts'
-import { type StaleField, StaleFields } from './stopped-controllers.ts'
 
 /**
  * A condition: a synchronous function that looks at the cluster and returns a boolean. It may return `undefined`, as
@@ -34,10 +31,6 @@ export class Condition extends Reads {
   /** Whether idle time may be skipped even if the condition reads the clock. See `ClockSampler`. */
   isSampled = false
   lastAttempt: Attempt = { value: false }
-  /**
-   * Why the result was true only according to a stale status: that of the last evaluation or, for an `always`, of any.
-   */
-  staleStatus: string | undefined
   /** The last revision at which an `always` was examined for a stale status. */
   private examinedRevision = -1
   private readonly predicate: ClusterPredicate
@@ -110,33 +103,12 @@ export class Condition extends Reads {
     this.staleStatus ??= this.findStaleStatus()
   }
 
-  /** A condition that reads the pods of a workload beside its status sees the difference, and may be testing just that. */
-  private findStaleStatus(): string | undefined {
-    const fields = this.readsObjects ? StaleFields.find(this.cluster) : undefined
-    if (fields === undefined || this.readsViewPods) return undefined
+  /** The search calls the predicate again, which must not overwrite the last attempt. */
+  override findStaleStatus(): string | undefined {
     const { lastAttempt } = this
-    const problem = this.findDecisiveStaleField(fields)
+    const problem = super.findStaleStatus()
     this.lastAttempt = lastAttempt
     return problem
-  }
-
-  /** Returns why a status is stale, if the last evaluation was true, but would not have been with the actual values. */
-  private findDecisiveStaleField(fields: StaleFields): string | undefined {
-    let problem: string | undefined
-    const correct = (stale: StaleField | undefined, value: unknown): unknown => {
-      problem ??= stale?.problem
-      return stale === undefined ? value : stale.actual
-    }
-    const replaceFieldRead = ({ target, field, value }: FieldRead) =>
-      correct(fields.findInRead({ ...target, field, value }), value)
-    const isStillTrue = this.repeatEvaluation({
-      replaceFieldRead,
-      replaceField: (object, field, value) => correct(fields.findInView(object, field, value), value),
-      replaceData: (data, actorId) => (actorId === undefined ? fields.intercept(data as ApiObject, correct) : data),
-    })
-    // A condition that takes time cannot be repeated, so any stale field counts that it has read from a view.
-    if (isStillTrue === undefined) for (const read of this.fields) replaceFieldRead(read)
-    return isStillTrue ? undefined : problem
   }
 
   /**

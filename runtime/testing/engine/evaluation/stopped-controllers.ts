@@ -14,14 +14,21 @@ import { findController } from '#runtime/cluster-state/names/component-instances
 import type { ObjectRead } from '#runtime/cluster-state/queries/reads'
 import { listCurrentControlPlanes } from '#runtime/cluster-state/topology/control-planes'
 import { listScheduledFaults } from '#runtime/faults/schedule'
-import { SUMMARIZED_KINDS } from './actual-status.ts'
+import { type FieldValues, SUMMARIZED_KINDS } from './actual-status.ts'
 
-export interface StaleField {
-  /** The value that the controller would write. */
-  readonly actual: unknown
+/** What a test has read pods from: the view of an object, as in `deployment('web').pods`, or a query for pods. */
+export type PodSource = Pick<ObjectRead, 'resource' | 'namespace' | 'name'>
+
+/** `actual` is the value that the controller would write. */
+export interface StaleField extends FieldValues {
   /** Names the controller, the object and the field. */
   readonly problem: string
+  /** Whether the pods of `source` can show that the field is stale. A check that reads them may be testing just that. */
+  readonly isShownBy: (source: PodSource) => boolean
 }
+
+/** No two objects of these kinds share a pod. */
+const SEPARATE_WORKLOADS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job']
 
 const CONTROLLERS = [...new Set([...SUMMARIZED_KINDS.values()].flatMap(({ controllers }) => controllers))]
 
@@ -107,14 +114,22 @@ export class StaleFields {
     const source = { reader, features: resolveFeatures(options), clockMs: system.options.epochMs + system.now }
     const comparison = withoutReportingReads(() => kind.compare(object as never, source))
     const id = formatObjectId(object.kind, object.metadata)
-    for (const [field, { stored, actual }] of Object.entries(comparison)) {
+    const isShownBy = (source: PodSource): boolean => !this.isOtherWorkload(object, source)
+    for (const [field, values] of Object.entries(comparison)) {
+      const { stored, actual } = values
       if (stored === actual) continue
       const isShort = typeof actual !== 'object' && actual !== undefined
       const difference = isShort ? `is ${stored}, but would be ${actual}` : 'is out of date'
       const problem = `${controller} is not running, so the status is stale: \`${field}\` of ${id} ${difference}`
-      fields.set(field, { actual, problem })
+      fields.set(field, { ...values, problem, isShownBy })
     }
     return fields
+  }
+
+  private isOtherWorkload({ kind, metadata }: ApiObject, { resource, namespace, name }: PodSource): boolean {
+    const sourceKind = findResourceByAlias(this.cluster.reader.profile, resource)?.kind ?? ''
+    const isSame = sourceKind === kind && namespace === metadata.namespace && name === metadata.name
+    return !isSame && SEPARATE_WORKLOADS.includes(kind) && SEPARATE_WORKLOADS.includes(sourceKind)
   }
 }
 

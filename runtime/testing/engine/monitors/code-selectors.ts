@@ -54,6 +54,7 @@ export class CodeSelectors {
 
 /** In a shorter word, one letter tells siblings apart, as in `zone=eu-a` and `zone=eu-ab`. */
 const MIN_MISSPELT_LENGTH = 3
+const MIN_MISSPELT_KEY_LENGTH = 2
 
 /**
  * Whether two labels differ only in case or separators, or in one word by two swapped letters or one extra letter. A
@@ -70,7 +71,11 @@ function isSlip(term: string, label: string): boolean {
   const [pair, ...rest] = words.map((word, i) => [word, others[i] ?? '']).filter(([a, b]) => a !== b)
   if (pair === undefined) return true
   const [short = '', long = ''] = pair.toSorted((a, b) => a.length - b.length)
-  if (rest.length > 0 || short.length < MIN_MISSPELT_LENGTH || /\d/.test(short + long)) return false
+  if (rest.length > 0 || /\d/.test(short + long)) return false
+  // A key names no sibling, so `ap=web` is a slip. Its first letter must agree, because `lb` and `nlb` are both meant.
+  const isKey = words[0] !== others[0] && (words[1] ?? '=') === '='
+  const minLength = isKey && short[0] === long[0] ? MIN_MISSPELT_KEY_LENGTH : MIN_MISSPELT_LENGTH
+  if (short.length < minLength) return false
   return [...long].some((letter, i) => {
     const start = long.slice(0, i)
     return short === start + long.slice(i + 1) || short === start + long.charAt(i + 1) + letter + long.slice(i + 2)

@@ -5,12 +5,12 @@
 
 import type { ApiObject } from '#protocol/objects'
 import { type ObjectRead, POD_LIST_FIELDS } from '#runtime/cluster-state/queries/reads'
-import { type StaleField, StaleFields } from '../evaluation/stopped-controllers.ts'
+import { type PodSource, type StaleField, StaleFields } from '../evaluation/stopped-controllers.ts'
 import type { RunContext } from '../run-context.ts'
 
 interface StaleRead {
   readonly atMs: number
-  readonly problem: string
+  readonly field: StaleField
   /** The number of assertions before the read. */
   readonly assertionCount: number
 }
@@ -19,8 +19,8 @@ export class AssertedStatuses {
   private readonly run: RunContext
   private readonly countAssertions: () => number
   private staleRead: StaleRead | undefined
-  /** A script that reads the pods beside the status sees the difference, and may be testing just that. */
-  private podsReadAtMs: number | undefined
+  /** The pods that the script has read at `atMs`. Beside a status, they show the difference, which it may be testing. */
+  private podReads: { readonly atMs: number; readonly sources: PodSource[] } = { atMs: -Infinity, sources: [] }
 
   constructor(run: RunContext, countAssertions: () => number) {
     this.run = run
@@ -29,10 +29,7 @@ export class AssertedStatuses {
 
   onQuery(read: ObjectRead): void {
     const { cluster } = this.run
-    if (read.resource === 'pods' || POD_LIST_FIELDS.includes(read.field)) {
-      this.podsReadAtMs = cluster.clock.now
-      if (this.staleRead?.atMs === cluster.clock.now) this.staleRead = undefined
-    }
+    if (read.resource === 'pods' || POD_LIST_FIELDS.includes(read.field)) this.notePodRead(read)
     const stale = read.field === 'object' ? undefined : StaleFields.find(cluster)?.findInRead(read)
     if (stale !== undefined) this.noteRead(stale)
   }
@@ -54,14 +51,23 @@ export class AssertedStatuses {
       id: 'stale-status',
       kind: 'coverage',
       property: 'asserted status',
-      message: `An assertion read a status that nothing was updating: ${staleRead.problem}.`,
+      message: `An assertion read a status that nothing was updating: ${staleRead.field.problem}.`,
       why: 'An object keeps its last status meanwhile, so a workload can look healthy although it is down.',
       fix: "start the controller before the assertion. If you mean to test that the status is frozen, also assert on the pods, as in deployment('web').pods.length.",
     })
   }
 
-  private noteRead({ problem }: StaleField): void {
+  private notePodRead({ resource, namespace, name }: PodSource): void {
+    const source = { resource, namespace, name }
     const atMs = this.run.cluster.clock.now
-    if (this.podsReadAtMs !== atMs) this.staleRead ??= { atMs, problem, assertionCount: this.countAssertions() }
+    if (this.podReads.atMs !== atMs) this.podReads = { atMs, sources: [] }
+    this.podReads.sources.push(source)
+    if (this.staleRead?.atMs === atMs && this.staleRead.field.isShownBy(source)) this.staleRead = undefined
+  }
+
+  private noteRead(field: StaleField): void {
+    const atMs = this.run.cluster.clock.now
+    const isShown = this.podReads.atMs === atMs && this.podReads.sources.some(field.isShownBy)
+    if (!isShown) this.staleRead ??= { atMs, field, assertionCount: this.countAssertions() }
   }
 }

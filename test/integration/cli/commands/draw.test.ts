@@ -1,5 +1,5 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
 import { whyCommand } from '#cli/commands/why'
@@ -177,6 +177,28 @@ test.each([
   const warned = { code: 0, err: expect.stringMatching(warning) }
   expect(await draw(`${file} --timeline`)).toMatchObject({ ...warned, out: expect.stringContaining(`${outcome}: `) })
   expect(await runCliCommand(whyCommand(), 'node/node-1', file)).toMatchObject(warned)
+})
+
+const UNCHECKED_SCENARIO = `import { scenario } from 'kube-orrery'
+  export default scenario('typo', { nodes: 1 }, (t) => {
+    t.always('never true', (c) => c.get('cm', 'absent')?.immutable).stop()
+    t.eventually('misspelt', (c) => c.pods({ labelSelector: 'app=wbe' }).length > 0, { within: '1s' })
+  })`
+
+test.each([
+  ['a missing file', 'missing.yaml', undefined, 'missing.yaml'],
+  ['an empty folder', 'empty/.keep', '', 'empty'],
+  ['an invalid manifest', 'invalid.yaml', 'kind: [', 'invalid.yaml'],
+  ['an invalid chart', 'chart/Chart.yaml', 'name: [', 'Chart.yaml'],
+  ['a file that exits', 'exits.mjs', 'process.exit(0)', 'calls process.exit while it is loaded'],
+  ['a scenario whose conditions match nothing', 'unchecked.mjs', UNCHECKED_SCENARIO, 'the run may be incomplete'],
+])('draw explains %s, and does not say that nothing was checked', async (_, path, text, explanation) => {
+  const [input = ''] = path.split('/')
+  mkdirSync(dirname(join(directory, path)), { recursive: true })
+  if (text !== undefined) writeFileSync(join(directory, path), text)
+  const { out, err } = await draw(`${join(directory, input)} --timeline`)
+  expect(err).toContain(explanation)
+  expect(out + err).not.toMatch(/nothing was checked/i)
 })
 
 test("the statechart of a controller points to the machine that does the controller's work", async () => {

@@ -38,7 +38,8 @@ export function evaluateClaimBinding(claim: Claim, view: InformerCaches): ClaimB
   return volumeName === '' ? evaluateUnboundClaim(claim, view) : evaluatePreBoundClaim(claim, volume)
 }
 
-function evaluateBoundClaim(claim: Claim, volumeName: string, volume: Volume | undefined): ClaimBindingDecision {
+/** Models `syncBoundClaim`. `volume` is the one named `volumeName`, if it exists. */
+export function evaluateBoundClaim(claim: Claim, volumeName: string, volume: Volume | undefined): ClaimBindingDecision {
   const lost = (reason: string, message: string): ClaimBindingDecision => ({
     is: 'lost',
     event: warning(reason, message),

@@ -53,7 +53,10 @@ function mapVolumeToClaimKeys(
     return before === undefined ? [] : [current === undefined ? before : { key: before, afterMs: 0 }]
   const claim = view.persistentvolumeclaims?.objects.get(after)
   const isAwaited = claim !== undefined && referencesClaim(current, claim) && (claim.spec.volumeName ?? '') === ''
-  return isAwaited && hasMatchingVolumeMode(current, claim) ? [after] : []
+  const awaiting = isAwaited && hasMatchingVolumeMode(current, claim) ? [after] : []
+  // A Bound claim skips its resyncs, and would never become Lost when its volume is given to another claim.
+  const isReassigned = before !== undefined && previous?.spec.claimRef?.uid !== current.spec.claimRef?.uid
+  return isReassigned ? [...awaiting, { key: before, afterMs: 0 }] : awaiting
 }
 const referencesClaim = ({ spec }: Volume, { metadata }: Claim): boolean => spec.claimRef?.uid === metadata.uid
 

@@ -77,19 +77,19 @@ describe.each<[string, (fieldSelector: string) => ScenarioBody]>([
 describe("a label selector in the user's code", () => {
   const WARNING = 'Did you mean "app=web"? [unmatched-name]'
 
-  test.each(['app=wbe', 'app=Web', 'apps=web'])('%s is a misspelling', (labelSelector) => {
+  test.each(['app=wbe', 'app=Web', 'apps=web', 'ap=web'])('%s is a misspelling', (labelSelector) => {
     expect(report(invoking(fromWatch('pods'), { labelSelector }))).toContain(WARNING)
   })
 
-  test.each(['app=web', 'app=api', 'app=web2', 'app=web-canary', 'app=web,canary'])(
+  test.each(['app=web', 'app=api', 'app=web2', 'app=web-canary', 'app=web,canary', 'pp=web', 'ap=api', 'app=we'])(
     '%s may be meant',
     (labelSelector) => {
       expect(report(invoking(fromWatch('pods'), { labelSelector }))).toBe('')
     },
   )
 
-  test('is checked in fromClient', () => {
-    const list = fromClient((client) => client.list('pods', { labelSelector: 'app=wbe' }))
+  test.each(['app=wbe', 'ap=web'])('%s is noticed in fromClient', (labelSelector) => {
+    const list = fromClient((client) => client.list('pods', { labelSelector }))
     expect(report(invoking(list))).toContain(WARNING)
   })
 
