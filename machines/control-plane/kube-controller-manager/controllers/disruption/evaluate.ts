@@ -145,7 +145,7 @@ function buildDisruptedPodMap(budget: PodDisruptionBudget, pods: readonly Pod[],
   }
 }
 
-export const countHealthyPods = (pods: readonly Pod[], disrupted: DisruptedPods, at: number): number =>
+const countHealthyPods = (pods: readonly Pod[], disrupted: DisruptedPods, at: number): number =>
   pods.filter((pod) => {
     const { deletionTimestamp, name } = pod.metadata
     const since = getOwnProperty(disrupted, name)
