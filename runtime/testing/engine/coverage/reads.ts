@@ -25,8 +25,8 @@ import {
 } from '#runtime/cluster-state/queries/reads'
 import { toReleaseSecretName } from '#runtime/cluster-state/queries/release-view'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
-import { type StaleField, StaleFields } from '../evaluation/stopped-controllers.ts'
 import type { DiagnosticInput, WarningAdvice, WarningInput } from '../verdict.ts'
+import { type StaleField, StaleFields } from './stopped-controllers.ts'
 
 export interface NamedObject {
   readonly resource: ResourceInfo

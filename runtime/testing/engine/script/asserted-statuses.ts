@@ -5,7 +5,7 @@
 
 import type { ApiObject } from '#protocol/objects'
 import { type ObjectRead, POD_LIST_FIELDS } from '#runtime/cluster-state/queries/reads'
-import { type PodSource, type StaleField, StaleFields } from '../evaluation/stopped-controllers.ts'
+import { type PodSource, type StaleField, StaleFields } from '../coverage/stopped-controllers.ts'
 import type { RunContext } from '../run-context.ts'
 
 interface StaleRead {
