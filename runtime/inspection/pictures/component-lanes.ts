@@ -1,6 +1,6 @@
 /** The states of components over time, as lanes of a timeline diagram. */
 import { groupBy } from '#actor-model/base/collections'
-import type { TimelineLane, TimelineTone } from '#runtime/diagrams/timeline/types'
+import type { TimelineLane, TimelineSegment, TimelineTone } from '#runtime/diagrams/timeline/types'
 import { shortenAddress } from '../recording/labels.ts'
 import {
   type ComponentHealth,
@@ -45,7 +45,22 @@ export function createActorLane(trace: ClusterTrace, address: string): TimelineL
     return [step, { label: formatStatus(status), tone: isNeutral ? 'waiting' : TONES[status.health] }] as const
   })
   const [label = '', ...rest] = shortenAddress(address).split('/')
-  return { label, detail: rest.at(-1), actor: address, segments: toSegments(trace, states) }
+  const segments = toSegments(trace, states)
+  return { label, detail: rest.at(-1), actor: address, segments: process ? segments : markSkips(trace, segments) }
+}
+
+/**
+ * An actor that alternates between states, as a load balancer does with each health check, stays in one of them while
+ * idle time is skipped. Without a remark, a check of five seconds would seem to have taken minutes.
+ */
+function markSkips(trace: ClusterTrace, segments: readonly TimelineSegment[]): TimelineSegment[] {
+  const skips = trace.listSkips()
+  return segments.map((segment, i) => {
+    const { label, startMs, endMs } = segment
+    const alternates = segments[i - 2]?.label === label && segments[i + 2]?.label === label
+    const spansSkip = alternates && skips.some(({ fromMs, toMs }) => startMs <= fromMs && toMs <= endMs)
+    return spansSkip ? { ...segment, label: `${label}, with idle time skipped` } : segment
+  })
 }
 
 function createLeadershipLane(trace: ClusterTrace, program: string): TimelineLane {

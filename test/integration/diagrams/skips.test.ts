@@ -5,11 +5,13 @@ import { expect, test } from 'vitest'
 import { replayCommand } from '#cli/commands/replay'
 import { runCommand } from '#cli/commands/run'
 import { whyCommand } from '#cli/commands/why'
+import { getLoadBalancerAddress } from '#machines/cloud/provider/messages'
 import { SKIP_EVENT, type TraceRecord } from '#runtime/actor-system/observation/trace'
 import { LiveSession } from '#runtime/cluster/control/live-session'
 import { createCluster } from '#runtime/cluster/create'
 import { TimeScale } from '#runtime/diagrams/timeline/scale'
 import { listChanges } from '#runtime/inspection/changes/changes'
+import { createActorLane } from '#runtime/inspection/pictures/component-lanes'
 import { selectSequence } from '#runtime/inspection/pictures/sequence'
 import { selectTimeline } from '#runtime/inspection/pictures/timeline-diagram'
 import { recordTrace } from '#runtime/inspection/recording/recorder'
@@ -44,6 +46,16 @@ test('trace$, a recorded trace and a live one have one record for each skip', ()
   expect(emitted).toMatchObject(skips.map(({ fromMs, toMs }) => ({ at: fromMs, event: { toMs } })))
   expect(trace.listSkips()).toMatchObject(skips)
   expect(new ClusterTrace().append(live.takeChunk()).listSkips()).toMatchObject(skips)
+})
+
+test('the lane of a load balancer does not show a skip as one long health check', () => {
+  const cloud = createCluster({ nodes: 1, cloud: 'gcp' })
+  cloud.kubectl('create service loadbalancer web --tcp=80')
+  const idle = recordTrace(cloud, () => cloud.run('30m'))
+  const { segments } = createActorLane(idle, getLoadBalancerAddress('default/web'))
+  const long = segments.filter(({ startMs, endMs }) => endMs < Infinity && endMs - startMs > 60_000)
+  expect(long).not.toEqual([])
+  for (const { label } of long) expect(label).toMatch(/, with idle time skipped$/)
 })
 
 test('a skip is neither a fault, a change nor a cause', () => {
