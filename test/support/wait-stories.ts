@@ -72,7 +72,7 @@ export const WAIT_STORIES: Readonly<Record<string, WaitStory>> = {
     ),
     waits: [
       'later: the first readiness probe that passes',
-      "later: the readiness probe's initial delay of 15s",
+      'later: the first readiness probe after its initial delay of 15s',
       'later: 3 failed liveness probes in a row',
     ],
   },
@@ -147,8 +147,8 @@ export const WAIT_STORIES: Readonly<Record<string, WaitStory>> = {
     },
     waits: [
       "later: the load balancer's health checks",
-      "later: the node's grace period of 50s",
-      "later: the pod's toleration of 5m",
+      "later: the first check after the node's grace period (50s without a heartbeat)",
+      "later: the end of the pod's toleration of 5m",
       "later: the cloud's provisioning of the load balancer",
     ],
   },
@@ -184,7 +184,7 @@ export const WAIT_STORIES: Readonly<Record<string, WaitStory>> = {
       cluster.faults.inject({ kind: 'consume-cpu', pods: 'deployment/web', quantity: '300m', duration: '1m' })
       cluster.run('8m')
     },
-    waits: ["later: the HPA's sync every 15s", "later: the HPA's stabilization window"],
+    waits: ["later: the HPA's periodic sync (every 15s)", "later: the HPA's stabilization window"],
   },
   forcedDetach: {
     options: { nodes: 2, cloud: 'aws', zones: 1 },

@@ -66,8 +66,8 @@ export interface Cause {
   /** Why it happened at this time, such as `no heartbeat for 50s`. A timer's reason also applies to what follows. */
   readonly reason?: string
   /**
-   * What a loop has polled for, such as `the node's grace period of 50s`, in the form of {@link declareWaits}. A sequence
-   * diagram names this in place of the loop's ticks.
+   * What a loop has polled for, such as `3 failed liveness probes in a row`, in the form of {@link declareWaits}. A
+   * sequence diagram names this in place of the loop's ticks.
    */
   readonly polledFor?: string | undefined
   /** For how long the loop has polled, in milliseconds. An earlier time keeps its own reasons. Default: since the cause. */

@@ -9,7 +9,7 @@ const TONES: Readonly<Record<TimelineTone, { readonly fill: string; readonly leg
   waiting: { fill: '#c3cad5', legend: 'waiting' },
   starting: { fill: '#f6cd61', legend: 'starting or not fully working' },
   healthy: { fill: '#6fcf97', legend: 'ready' },
-  standby: { fill: '#cfe6d8', legend: 'standing by' },
+  standby: { fill: '#cfe6d8', legend: 'on standby' },
   failed: { fill: '#f4796b', legend: 'failing' },
   ending: { fill: '#c5a8e8', legend: 'terminating or cordoned' },
   completed: { fill: '#a5d8d8', legend: 'completed' },
@@ -19,6 +19,8 @@ const TONES: Readonly<Record<TimelineTone, { readonly fill: string; readonly leg
   median: { fill: '#d98e4a', legend: 'median (p50)' },
   tail: { fill: '#f0cfae', legend: '99th percentile (p99)' },
 }
+/** Further reds, for failures that only their colours tell apart. They also differ in a print without colours. */
+const FAILURE_SHADES = ['#fbcac3', '#d9483c', '#c9a09a']
 export const SEGMENT_INK = '#10161f'
 export const BADGE_GAP_PX = 4
 const MAX_LEGEND_VERSIONS = 6
@@ -27,15 +29,37 @@ const ENTRY_GAP_PX = 14
 export const getFill = (tone: TimelineTone, version?: string): string =>
   tone === 'healthy' && version ? getVersionColor(version) : TONES[tone].fill
 
-export const renderFill = (box: Box, tone: TimelineTone, version?: string): string =>
-  renderRect(box, tone, 2).replace('/>', ` fill="${getFill(tone, version)}"/>`)
+export const renderFill = (box: Box, tone: TimelineTone, fill = getFill(tone)): string =>
+  renderRect(box, tone, 2).replace('/>', ` fill="${fill}"/>`)
+
+/** The fills of failures that have a red of their own, by the names of their states. */
+export type FailureShades = ReadonlyMap<string, string>
+
+/**
+ * Gives each of some states its own red, as far as the shades last. The first keeps the usual red, unless other states
+ * or a plot need that.
+ *
+ * @param otherNames The other failures of the diagram's lanes.
+ */
+export function assignFailureShades(
+  { sections }: TimelineDiagram,
+  names: readonly string[],
+  otherNames: readonly string[],
+): FailureShades {
+  const isPlotted = sections.some(({ plots }) => plots.flatMap(listVisibleLayers).some(({ tone }) => tone === 'failed'))
+  const isRedFree = !isPlotted && otherNames.length === 0 && names.length <= FAILURE_SHADES.length + 1
+  const fills = isRedFree ? [getFill('failed'), ...FAILURE_SHADES] : FAILURE_SHADES
+  return new Map(names.slice(0, fills.length).map((name, i) => [name, fills[i] as string]))
+}
 
 export const measureBadge = (version: string): number => 7 + 10 * version.length
 
 export function renderBadge(version: string, x: number, y: number): string {
   const box = { x, y, width: measureBadge(version), height: LINE_HEIGHT_PX }
   const text = renderText([version], { x: x + box.width / 2, y }, 'letter', 'middle')
-  return renderFill(box, 'healthy', version) + text.replace('<text', `<text style="fill:${SEGMENT_INK}"`)
+  return (
+    renderFill(box, 'healthy', getFill('healthy', version)) + text.replace('<text', `<text style="fill:${SEGMENT_INK}"`)
+  )
 }
 
 const listVisibleLayers = ({ tones, versions = [], samples }: TimelinePlot) =>
@@ -62,24 +86,41 @@ function explainTone(tone: TimelineTone, unlabelled: readonly TimelineSegment[])
     .filter((each) => earlierTones.some((earlier) => earlier === each.tone))
     .map(({ label }) => label)
   const names = new Set(unlabelled.filter((segment) => segment.tone === tone).map(({ label }) => label))
-  const examples = [...names].filter((name) => name.toLowerCase() !== legend && !taken.includes(name))
+  const examples = [...names].filter((name) => !legend.split(' ').includes(name.toLowerCase()) && !taken.includes(name))
   const last = examples.pop()
   if (last === undefined) return legend
   return examples.length === 0 ? `${legend}, such as ${last}` : `${legend}, such as ${examples.join(', ')} or ${last}`
 }
 
-const createSwatch = (tone: TimelineTone): LegendEntry['symbols'][number] => ({
+const createSwatch = (tone: TimelineTone, fill?: string): LegendEntry['symbols'][number] => ({
   widthPx: 16,
-  render: (x, y) => renderFill({ x, y: y + 2, width: 12, height: 12 }, tone),
+  render: (x, y) => renderFill({ x, y: y + 2, width: 12, height: 12 }, tone, fill),
 })
 
-function listEntries({ sections }: TimelineDiagram, unlabelled: readonly TimelineSegment[]): LegendEntry[] {
+/** Returns the entry of a tone. For failures, each shade has an entry too, and the usual red may be one of them. */
+function listToneEntries(
+  tone: TimelineTone,
+  unlabelled: readonly TimelineSegment[],
+  shades: FailureShades,
+): LegendEntry[] {
+  const unshaded = unlabelled.filter((segment) => segment.tone !== 'failed' || !shades.has(segment.label))
+  const entry = { text: explainTone(tone, unshaded), symbols: [createSwatch(tone)] }
+  if (tone !== 'failed') return [entry]
+  const shaded = [...shades].map(([name, fill]) => ({ text: `failing: ${name}`, symbols: [createSwatch(tone, fill)] }))
+  return [...shades.values()].includes(getFill(tone)) ? shaded : [entry, ...shaded]
+}
+
+function listEntries(
+  { sections }: TimelineDiagram,
+  unlabelled: readonly TimelineSegment[],
+  shades: FailureShades,
+): LegendEntry[] {
   const segments = sections.flatMap(({ lanes }) => lanes).flatMap((lane) => lane.segments)
   const shown = [...segments, ...sections.flatMap(({ plots }) => plots).flatMap(listVisibleLayers)]
   const used = new Set(shown.filter(({ tone, version }) => tone !== 'healthy' || !version).map(({ tone }) => tone))
   const versions = sortVersions(shown.map(({ version }) => version))
-  const entries = TONE_ORDER.filter((tone) => used.has(tone) && (tone !== 'healthy' || versions.length === 0)).map(
-    (tone): LegendEntry => ({ text: explainTone(tone, unlabelled), symbols: [createSwatch(tone)] }),
+  const entries = TONE_ORDER.filter((tone) => used.has(tone) && (tone !== 'healthy' || versions.length === 0)).flatMap(
+    (tone) => listToneEntries(tone, unlabelled, shades),
   )
   if (versions.length === 0) return entries
   const symbols = versions.slice(0, MAX_LEGEND_VERSIONS).map((version) => ({
@@ -100,8 +141,12 @@ export function layoutLegend(
   notes: readonly string[],
   area: Omit<Box, 'height'>,
   unlabelled: readonly TimelineSegment[] = [],
+  shades: FailureShades = new Map(),
 ) {
-  const entries: LegendEntry[] = [...listEntries(diagram, unlabelled), ...notes.map((text) => ({ text, symbols: [] }))]
+  const entries: LegendEntry[] = [
+    ...listEntries(diagram, unlabelled, shades),
+    ...notes.map((text) => ({ text, symbols: [] })),
+  ]
   const parts: string[] = []
   let { x, y } = area
   for (const { text, symbols } of entries) {

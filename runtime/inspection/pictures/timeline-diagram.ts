@@ -5,7 +5,7 @@
  * - A lane shows the successive states of one pod, node or component. Each state is a segment, whose tone is its
  * colour.
  * - A plot shows numbers over time, such as `Ready pods` or requests per second.
- * - A mark is a vertical line for a command, a fault or a note, such as `partition node-1 – 4 hosts`.
+ * - A mark is a vertical line for a command, a fault or a note, such as `partition node-1 from all other hosts`.
  *
  * For example, a Deployment of three replicas becomes a section with three lanes and a plot of its ready pods. With a
  * hundred replicas, the section has a plot of the pods by state, and lanes only for a few pods that have failed.
@@ -30,8 +30,8 @@ import { applyRunFilter, getSinceMs, getUntilMs, type RunFilter } from '../chang
 import type { Change } from '../changes/types.ts'
 import { getBoxAddress, listProcesses } from '../summaries/processes.ts'
 import { collectCommandFailures, formatFailedCommand } from '../trace/command-failures.ts'
-import { formatScaleDown, getPartitionKey, isRecovery } from '../trace/outages.ts'
-import type { ClusterTrace, TimelineMarker, TracedTrafficResult } from '../trace/trace.ts'
+import { formatPeers, formatScaleDown, getPartitionKey, isRecovery } from '../trace/outages.ts'
+import { type ClusterTrace, findAtStep, type TimelineMarker, type TracedTrafficResult } from '../trace/trace.ts'
 import { listComponentLanes, listProcessLanes } from './component-lanes.ts'
 import { plotConflict } from './conflict-diagram.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
@@ -192,16 +192,18 @@ export function createModelLane({ modelSteps }: ClusterTrace): TimelineLane {
   return { label: 'State', segments }
 }
 
-/** Replaces the markers of a host's links by one, such as `partition node-1 – 4 hosts`. */
+/** Replaces the markers of a host's links by one, such as `partition node-1 from all other hosts`. */
 function foldPartitionMarkers(trace: ClusterTrace): TimelineMarker[] {
   const groups = groupBy(
     trace.markers,
     (marker) => getPartitionKey(marker.outage, trace.getTimeMs(marker.step)) ?? marker,
   )
   return groups.map(([first, ...others]) => {
-    const { hosts: [host] = [], isOver } = first.outage ?? {}
-    if (others.length === 0) return first
-    return { ...first, text: `${isOver ? 'heal' : 'partition'} ${host} – ${others.length + 1} hosts` }
+    if (first.outage?.kind !== 'partition') return first
+    const [host] = first.outage.hosts
+    const peers = formatPeers([first, ...others], findAtStep(trace.topologies, first.step)?.hosts)
+    const text = first.outage.isOver ? `heal the partition of ${host} from ${peers}` : `partition ${host} from ${peers}`
+    return { ...first, text }
   })
 }
 

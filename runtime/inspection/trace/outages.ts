@@ -175,6 +175,26 @@ export function formatOutage({ kind, hosts: [host, peer], process, isOver, insta
   }
 }
 
+const MAX_NAMED_PEERS = 3
+
+/**
+ * Names the far ends of links that have one host in common, as `all other hosts`, `cp-1 and cp-2` or `5 other hosts`.
+ *
+ * @param hosts The hosts of the cluster at that time.
+ */
+export function formatPeers(
+  links: readonly { readonly outage?: Outage }[],
+  hosts: readonly { readonly name: string; readonly hasLeft?: boolean }[] = [],
+): string {
+  const ends = new Set(links.flatMap(({ outage }) => outage?.hosts ?? []))
+  const [, ...peers] = ends
+  const coversCluster = hosts.length > 0 && hosts.every(({ name, hasLeft }) => hasLeft || ends.has(name))
+  if (peers.length === 1) return peers.join()
+  if (coversCluster) return 'all other hosts'
+  if (peers.length > MAX_NAMED_PEERS) return `${peers.length} other hosts`
+  return `${peers.slice(0, -1).join(', ')} and ${peers.at(-1)}`
+}
+
 /** Returns one key for all the link faults that cut a host off at the same time, so that they are shown as one. */
 export const getPartitionKey = (outage: Outage | undefined, atMs: number): string | undefined =>
   outage?.kind === 'partition' ? `${atMs} ${outage.hosts[0]} ${outage.isOver}` : undefined

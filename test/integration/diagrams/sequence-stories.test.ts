@@ -179,6 +179,33 @@ test('a fold does not hide the same failure of another workload', () => {
   expect(story.match(/\S+(?=: exit 1)/g)).toEqual(['migrate-A1', 'seed-A1'])
 })
 
+test('no fold hides the eviction that succeeds after its refusals, or the return of the last replica', () => {
+  const drainBoth = (c: Cluster) => {
+    c.kubectl('drain node-1 --ignore-daemonsets')
+    c.kubectl('uncordon node-1')
+    c.kubectl('drain node-2 --ignore-daemonsets')
+  }
+  const late = deployment('web', 2, { readinessProbe: { ...check, initialDelaySeconds: 12 } })
+  const rows = listRows(
+    record({ given: [late, { ...budget, spec: { ...budget.spec, minAvailable: 1 } }], steps: [[drainBoth, '20s']] }),
+  )
+  expect(rows.join('\n')).toMatch(
+    /(web-A\d): evict rejected.*: evict Pod \1\n[^\n]*delete Pod \1 [^\n]*\nfold [^\n]*\(this time for \1, web-A5\)/s,
+  )
+  expect(rows.at(-1)).toContain('Deployment web: 2/2 ready')
+})
+
+test('no fold hides that a pod is ready again after a failure', () => {
+  const fault = { kind: 'fail-probe', pods: 'deployment/web', probe: 'readiness', duration: '20s' } as const
+  const story = tell({
+    steps: [
+      [[web(1), service('web')], '15s'],
+      [(c) => c.faults.inject(fault), '30s'],
+    ],
+  })
+  expect(story).toMatch(/Ready=False.*web-A1: Ready=True/s)
+})
+
 test('the rows of a pod with two containers name the container', () => {
   const containers = [
     { name: 'front', image: 'nginx' },

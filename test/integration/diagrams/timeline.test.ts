@@ -122,15 +122,21 @@ test('a patch is marked as a command, and an apply only once', () => {
   ])
 })
 
-test('a partition from all hosts is one mark', () => {
+test('a partition from several hosts is one mark, which says from which', () => {
   const { marks } = selectTimeline(
     trace(({ faults }) => {
       faults.partition('node-1', '*')
+      faults.heal('node-1')
+      for (const peer of ['cp-1', 'node-1']) faults.partition('node-3', peer)
+      faults.partition('node-2', 'cp-1')
       faults.powerOff('node-2')
     }),
   )
   expect(marks.map(({ label }) => label)).toEqual([
-    expect.stringMatching(/^partition node-1 – \d hosts$/),
+    'partition node-1 from all other hosts',
+    'heal the partition of node-1 from all other hosts',
+    'partition node-3 from cp-1 and node-1',
+    'partition node-2 from cp-1',
     'power off node-2',
   ])
 })

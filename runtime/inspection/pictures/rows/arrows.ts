@@ -13,8 +13,8 @@ import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import { getLeadership } from '../../summaries/component-status.ts'
 import { formatFailedCommand, listCommandFailures } from '../../trace/command-failures.ts'
 import { memoizeByTrace } from '../../trace/memoize.ts'
-import { formatOutage, formatScaleDown, isRecovery } from '../../trace/outages.ts'
-import type { ClusterTrace } from '../../trace/trace.ts'
+import { formatOutage, formatPeers, formatScaleDown, isRecovery } from '../../trace/outages.ts'
+import { type ClusterTrace, findAtStep } from '../../trace/trace.ts'
 import { API_SERVER, type LaneResolver, USER_LANES } from './lanes.ts'
 import { shortenNames } from './names.ts'
 import { describeGroup, formatName, formatObjects } from './sentences.ts'
@@ -96,7 +96,7 @@ function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fau
   // The trace has the planned removal of a node as a fault, but nothing has gone wrong.
   if (first.isScaleDown && outage) return { ...position, kind: 'command', label: formatScaleDown(outage) }
 
-  const label = formatBannerLabel(group)
+  const label = formatBannerLabel(trace, group)
   const row: Row = { ...position, kind: isRecovery(first) ? 'recovery' : kind, label }
   if (isLoadCommand(first)) return { ...row, label: label.replace('load', 'the test sets the load of') }
   if (kind === 'command') return row
@@ -109,11 +109,12 @@ function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fau
   return { ...row, label: etcdLoss ? `${text}: ${etcdLoss}` : text }
 }
 
-/** Isolating a host cuts one link for each peer. The label counts the peers: `node-1 was partitioned from 4 hosts`. */
-function formatBannerLabel(group: EventGroup): string {
-  const [{ outage, sentence }] = group
+/** Isolating a host cuts one link for each peer. One label has them all: `node-1 was partitioned from all other hosts`. */
+function formatBannerLabel(trace: ClusterTrace, group: EventGroup): string {
+  const [{ outage, sentence, step }] = group
   if (group.length === 1 || outage === undefined) return sentence
-  return formatOutage({ ...outage, hosts: outage.hosts.with(1, `${group.length} hosts`) })
+  const peers = formatPeers(group, findAtStep(trace.topologies, step)?.hosts)
+  return formatOutage({ ...outage, hosts: outage.hosts.with(1, peers) })
 }
 
 /** If the event ends a fault, names that fault in the words with which it started. */
@@ -172,6 +173,7 @@ function toFacts(trace: ClusterTrace, group: EventGroup): NonNullable<Row['facts
       ? group.map((event) => shortenNames(trace, getName(event)))
       : [],
     isAboutPod: isAboutPod(first),
+    isPodReady: isAboutPod(first) && label === 'Ready=True',
     isPull: first.call === 'PullImage',
     result: describeResult(trace, group.at(-1) ?? first),
     isAboutContainer: isAboutContainer(first),

@@ -33,14 +33,18 @@ const formatRange = (first: number, last: number): string => (first === last ? `
 const formatAbsentSteps = (numbers: readonly number[]): string =>
   numbers.length === 0 ? '' : `without ${numbers.length === 1 ? 'step' : 'steps'} ${formatNames(numbers.map(String))}`
 
-/** A long list of replacements is cut down to the new pods and nodes, from which the claims and volumes follow. */
+/**
+ * A long list of replacements is cut down to the new pods and nodes, from which the claims and volumes follow. Names
+ * that have only changed places, as the two nodes of a drain do, are not new.
+ */
 function describeRenaming({ renamed = [] }: Repetition, hidden: readonly Row[]): string {
   if (renamed.length === 0) return ''
   if (renamed.length <= MAX_LISTED_RENAMINGS)
     return `with ${renamed.map(([old, name]) => `${name} in place of ${old}`).join(', and ')}`
   const others = new Set(hidden.flatMap(({ facts }) => (facts?.isAboutPod ? [] : (facts?.subjects ?? []))))
   const names = renamed.map(([, name]) => name)
-  const main = names.filter((name) => !others.has(name))
+  const isSwapped = ([old, name]: readonly string[]): boolean => renamed.some((pair) => deepEqual(pair, [name, old]))
+  const main = renamed.flatMap((pair) => (others.has(pair[1]) || isSwapped(pair) ? [] : pair[1]))
   return `this time for ${formatNames(main.length > 0 ? main : names)}`
 }
 

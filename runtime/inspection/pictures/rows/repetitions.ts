@@ -4,12 +4,13 @@
  *
  * An exact repetition has the same rows in the same order, although names may differ, as for the next pod of a rollout.
  * Similar rows only have to resemble some earlier row each, as when the rows of several pods interleave. A banner is a
- * row across all lanes, and is never folded.
+ * row across all lanes, and is never folded. A failure repeats only a failure, and a recovery only a recovery.
  */
 
 import { deepEqual } from '#base/collections/equality'
 import { isBanner } from '#runtime/diagrams/sequence'
 import { WORD } from './names.ts'
+import { collectRecoveries } from './recoveries.ts'
 import type { Row } from './types.ts'
 
 /** A shorter fold would take as long to read as its rows. */
@@ -39,7 +40,7 @@ export interface Repetition {
   readonly absentPulls?: readonly number[]
 }
 
-function toPattern(row: Row, variables: ReadonlySet<string>): Pattern {
+function toPattern(row: Row, variables: ReadonlySet<string>, isRecovery: boolean): Pattern {
   const { from, to, label, sublabel = '', isFailure, facts } = row
   // A row such as `create pod sandbox` does not name its pod.
   const names = facts?.subjects.length === 1 ? [...facts.subjects] : []
@@ -50,8 +51,8 @@ function toPattern(row: Row, variables: ReadonlySet<string>): Pattern {
   })
   // The failure of one workload or node never stands for that of another.
   const failed = facts?.isAboutPod ? facts.family : label
-  const text = [from, to, sentence, names.length, isFailure && failed].join()
-  return { text, names, shape: isFailure || facts === undefined ? text : [from, to, facts.shape].join() }
+  const text = [from, to, sentence, names.length, isFailure && failed, isRecovery].join()
+  return { text, names, shape: isFailure || facts === undefined ? text : [from, to, facts.shape, isRecovery].join() }
 }
 
 /** Whether an earlier row is about an object that has already taken the place of another, and so begins a later round. */
@@ -76,7 +77,8 @@ export class RepetitionFinder {
   /** @param variables The names that may differ in a repetition. */
   constructor(rows: readonly Row[], variables: ReadonlySet<string>) {
     this.rows = rows
-    this.patterns = rows.map((row) => (isBanner(row) ? undefined : toPattern(row, variables)))
+    const recoveries = collectRecoveries(rows)
+    this.patterns = rows.map((row) => (isBanner(row) ? undefined : toPattern(row, variables, recoveries.has(row))))
   }
 
   /** Records that a row is drawn, and returns its number. A banner has none. */

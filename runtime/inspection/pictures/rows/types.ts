@@ -27,6 +27,8 @@ export interface Row extends SequenceMessage {
     /** The count that the row leaves behind, such as `ReplicaSet web-B scaled to 3`. */
     readonly result: string | undefined
     readonly isAboutPod: boolean
+    /** Whether the row says that its pods have become ready. */
+    readonly isPodReady: boolean
     readonly isPull: boolean
     readonly isAboutContainer: boolean
   }

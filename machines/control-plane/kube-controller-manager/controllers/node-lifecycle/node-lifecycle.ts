@@ -114,7 +114,7 @@ export const nodeLifecycleControllerMachine = setup({
         const renewTime = observed?.spec?.renewTime
         const isBackdated = renewTime !== undefined && String(renewTime) < (heartbeat?.renewed ?? '')
         const reason = `no heartbeat for ${formatHumanDuration(graceMs)}`
-        const polledFor = `the node's grace period of ${formatHumanDuration(graceMs)}`
+        const polledFor = `the first check after the node's grace period (${formatHumanDuration(graceMs)} without a heartbeat)`
         return { expired: { lease, holder, observed, isBackdated }, reason, polledFor, polledMs: graceMs }
       },
     }),

@@ -169,7 +169,7 @@ export const podEvictionMachine = setup({
   },
   meta: {
     ...declareWaits({
-      'toleration seconds': ({ timerMs = 0 }) => `the pod's toleration of ${formatHumanDuration(timerMs)}`,
+      'toleration seconds': ({ timerMs = 0 }) => `the end of the pod's toleration of ${formatHumanDuration(timerMs)}`,
       retry: "the retry of a pod's deletion",
     }),
     slide: {

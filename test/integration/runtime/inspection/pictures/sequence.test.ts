@@ -57,7 +57,7 @@ test('the diagram of an object starts at the fault behind its changes', { tags: 
   expect(listRows({ object, since: faultMs })).toMatchInlineSnapshot(`
     [
       "fault: node-2 lost power",
-      "wait: 53s later: the node's grace period of 50s",
+      "wait: 53s later: the first check after the node's grace period (50s without a heartbeat)",
       "node-lifecycle-controller: Node node-2: Ready=Unknown no heartbeat for 50s",
       "node-lifecycle-controller: web-A2: Ready=False",
       "replicaset-controller: ReplicaSet web-A: 2/3 ready",
@@ -97,7 +97,7 @@ test('a partition from all hosts is one row', () => {
     fork.faults.powerOff('node-3')
   })
   expect(selectSequence(partitioned).messages.map(({ label }) => label)).toEqual([
-    expect.stringMatching(/^node-1 was partitioned from \d hosts$/),
+    'node-1 was partitioned from all other hosts',
     'node-3 lost power',
   ])
 })

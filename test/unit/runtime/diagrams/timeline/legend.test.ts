@@ -93,12 +93,76 @@ test.each<[string, Partial<TimelineSegment>[], string[]]>([
     ['↑ Error', 'OOMKilled ↑'],
   ],
   ['nothing that a bar of the series names', [failure('Error'), { ...failure('Error, 1 restart'), endMs: 45 }], []],
-  ['nothing that is no failure', [{ label: 'Pending', tone: 'waiting' }, { endMs: 45 }], []],
+  ['a short bar that is no failure', [{ label: 'Pending', tone: 'waiting' }, { endMs: 45 }], ['↑ Pending']],
+  [
+    'no dot that is no failure',
+    [
+      { label: 'Pending', tone: 'waiting', endMs: 0.1 },
+      { startMs: 0.1, endMs: 45 },
+    ],
+    [],
+  ],
+  [
+    'short bars on the left of a failure',
+    [
+      { label: 'Init:0/1', tone: 'starting' },
+      { label: 'PodInitializing', tone: 'starting' },
+      failure('Error'),
+      { endMs: 45 },
+    ],
+    ['↑ Error', 'Init:0/1 › PodInitializing ↑'],
+  ],
+  [
+    'a last bar without room on its right',
+    [{ endMs: 44 }, { label: 'Host removed', tone: 'ending', startMs: 44, endMs: 45 }],
+    ['Host removed ↑'],
+  ],
 ])('the line below a lane names %s', (_, states, labels) => {
   const svg = renderTimelineSvg(createDiagram(states))
   const texts = readText(svg).split('|')
   expect(texts.filter((text) => text.includes('↑'))).toEqual(labels)
   expect(findTextDefects(svg)).toEqual([])
+})
+
+test('short bars that several lanes of a section have are named once', () => {
+  const diagram = createDiagram([{ label: 'Pending', tone: 'waiting' }, { endMs: 45 }])
+  const sections = diagram.sections.map((section) => ({ ...section, lanes: [...section.lanes, ...section.lanes] }))
+  expect(renderTimelineSvg({ ...diagram, sections }).match(/↑ Pending/g)).toHaveLength(1)
+})
+
+test.each<[string, string[], string[]]>([
+  ['one failure has the usual red', ['Error', 'Error'], ['failing', 'failing']],
+  [
+    'two failures have a red each',
+    ['Error', 'Unknown', 'Error'],
+    ['failing: Error', 'failing: Unknown', 'failing: Error'],
+  ],
+  [
+    'the failures for which no shade is left share the usual red',
+    ['Err1', 'Err2', 'Err3', 'Err4', 'Err5'],
+    ['failing: Err1', 'failing: Err2', 'failing: Err3', 'failing', 'failing'],
+  ],
+])('among short bars, %s', (_, labels, meanings) => {
+  const svg = renderTimelineSvg(createDiagram([...labels.map(failure), { endMs: 45 }]))
+  const legend = [...svg.matchAll(/fill="(#\w+)"\/><text class="muted"[^>]*>([^<]+)/g)]
+  const fills = [...svg.matchAll(/<\/title><rect class="failed"[^>]*fill="(#\w+)"/g)].map(([, fill]) => fill)
+  expect(fills.map((fill) => legend.find((entry) => entry[1] === fill)?.[2])).toEqual(meanings)
+})
+
+test('a shade does not take the red of a plot', () => {
+  const diagram = createDiagram([failure('Error'), failure('Unknown'), { endMs: 45 }])
+  const plots = [{ label: 'Requests', tones: ['failed'], samples: [[0, [1]]] }] as const
+  const svg = renderTimelineSvg({ ...diagram, sections: diagram.sections.map((section) => ({ ...section, plots })) })
+  expect(readText(svg)).toContain('|failing|failing: Error|failing: Unknown')
+})
+
+test('a deleted pod with room for one name is Terminating', () => {
+  const diagram = createDiagram([
+    { endMs: 37 },
+    { label: 'Terminating', tone: 'ending', startMs: 37, endMs: 37.1 },
+    { label: 'Completed', tone: 'completed', startMs: 37.1, endMs: 37.2 },
+  ])
+  expect(readText(renderTimelineSvg(diagram))).toContain('|← Terminating|')
 })
 
 const SET_IMAGE = 'kubectl set image deployment/web web=shop/web:typo'
@@ -172,6 +236,7 @@ test.each<[string, Partial<TimelineSegment>[], string]>([
     ],
     'waiting, such as Pending|starting or not fully working, such as ContainerCreating',
   ],
+  ['does not repeat its own words', [{ label: 'Terminating', tone: 'ending' }], 'terminating or cordoned'],
   ['gives no example of being ready', [{ label: 'registered' }], 'ready'],
   ['has one entry for all that is ready', [{}, { version: 'A' }], 'A|ready, with a letter for each pod template'],
 ])('the legend %s', (_, states, text) => {
