@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
 import { listAllStateNodes } from '#actor-model/base/state-nodes'
 import { builtInMachines } from '#machines/catalogue'
-import { findDeclaredWait } from '#runtime/inspection/recording/waits'
+import { findDeclaredWait } from '#runtime/cluster-state/queries/timer-reasons'
 import { listProjectFiles, readText } from '#test/support/repository-files'
 
 const sources = listProjectFiles()

@@ -148,7 +148,7 @@ export const WAIT_STORIES: Readonly<Record<string, WaitStory>> = {
     waits: [
       "later: the load balancer's health checks",
       "later: the first check after the node's grace period (50s without a heartbeat)",
-      "later: the end of the pod's toleration of 5m",
+      "later: the pod's eviction after its toleration of 5m",
       "later: the cloud's provisioning of the load balancer",
     ],
   },

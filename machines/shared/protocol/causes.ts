@@ -3,7 +3,7 @@
  *
  * By default, a step is caused by the step that sent its message or set its timer. That is wrong where a machine queues
  * or batches work, and where it acts because messages are missing. A declaration is the `meta` of a machine or of a
- * transition. Only a recorder calls its functions, so it costs an unobserved run nothing and cannot change one.
+ * transition. Only a recorder or a verdict calls its functions, so they cannot change a run.
  */
 import type { EventObject } from 'xstate'
 import type { Address, Effect } from '#actor-model/contract'
@@ -22,6 +22,11 @@ export interface DeclaredStep<Context> {
   readonly deltas: readonly CacheDelta[]
   /** The delay of the timer that fired, in milliseconds. Undefined for a message, and for a periodic timer. */
   readonly timerMs: number | undefined
+  /**
+   * Set if a verdict asks about a periodic timer that is still pending. The verdict gives the time at which a tick will
+   * find something to do, so the words must name that deadline, and not the next tick.
+   */
+  readonly isDeadline?: boolean
 }
 
 /** Identifies work in the queue of one actor: a name, or the queued object itself. */
@@ -108,13 +113,17 @@ export interface CauseDeclaration<Context> {
  */
 export const declareCauses = <Context>(causes: CauseDeclaration<Context>) => ({ causes })
 
-/** By the name of a delay or, for `setTimer`, by the type of the event. A function gets the step in which the timer fires. */
+/**
+ * By the name of a delay or, for `setTimer`, by the type of the event. A function gets the step in which the timer
+ * fires. For a timer that is still pending, both contexts of that step are the present one.
+ */
 export type WaitDeclarations<Context> = Readonly<Record<string, string | ((step: DeclaredStep<Context>) => string)>>
 
 /**
  * Returns the part of a machine's `meta` that says what each of its timers waits for. A sequence diagram prints that as
- * in "32s later: the launch of the instance", so write a noun phrase without a comma, for a reader who does not know
- * the machine. A built-in machine declares every timer except `request timeout`.
+ * in "32s later: the launch of the instance", and a verdict as in "Pod/default/db waits for the program's start-up". So
+ * write a noun phrase without a comma, for a reader who does not know the machine. A built-in machine declares every
+ * timer except `request timeout`.
  *
  * @example
  * meta: declareWaits({ 'launch time': 'the launch of the instance', 'scan.due': "the autoscaler's periodic scan" })

@@ -1,6 +1,6 @@
 /**
- * Says in Kubernetes terms what a pending timer of the simulation will do, for reports. For example, a delayed requeue
- * in the CronJob controller becomes "CronJob/default/report runs".
+ * Says which object a pending timer of the simulation belongs to, and what it waits for, for reports. For example, a
+ * delayed requeue in the CronJob controller becomes "CronJob/default/report waits for the CronJob's schedule".
  */
 
 import { formatObjectId } from '#api/assumptions/assumption'
@@ -9,78 +9,46 @@ import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import type { EventQueueItem } from '#runtime/actor-system/actor-system'
 import { listClusterControllers } from '../topology/controllers.ts'
 import type { ObjectReader, ReadableCluster } from './object-reader.ts'
+import { describeTimerReason } from './timer-reasons.ts'
 
 export interface TimerDescription {
   /** The object that the timer belongs to, as `Kind/namespace/name`, or null if there is none. */
   readonly object: string | null
-  /** What will happen, such as `CronJob/default/report runs`. */
+  /** For example `CronJob/default/report waits for the CronJob's schedule`. */
   readonly description: string
 }
 
-/**
- * What a delayed requeue means for its object, by controller.
- *
- * @internal A test checks that each controller exists.
- */
-export const REQUEUES: Readonly<Record<string, string>> = {
-  cronjob: 'runs',
-  deployment: 'reaches its progress deadline',
-  job: 'retries or reaches its activeDeadlineSeconds',
-  'ttl-after-finished': 'reaches its ttlSecondsAfterFinished',
-  'horizontal-pod-autoscaler': 'reaches the end of a stabilization window or scaling period',
-}
-
-/**
- * What a timer means for its pod, or else for its actor, by machine and name of the delay or event. An unlisted timer is
- * shown by its name.
- *
- * @internal A test checks that each machine has the delay or event.
- */
-export const TIMERS: Readonly<Record<string, string>> = {
-  'pod-eviction toleration seconds': 'is evicted',
-  'pod-worker deadline.passed': 'reaches its activeDeadlineSeconds',
-  'pod-worker sync retry delay': 'ends a back-off',
-  'container program.exited': 'has a container that exits',
-  'container script.due': 'has a script that ends a sleep',
-  'node-process timer.due': 'has a program whose timer fires',
-  'container health.changed': 'has a container whose health changes',
-  'container time until ready': 'has a container that becomes ready',
-  'container grace period': 'reaches the end of its grace period',
-  'network-client stall.due': 'has a call to a dependency that becomes slow',
-  'probe-worker probe.due': 'is probed',
-  'probe-worker next probe tick': 'is probed',
-  'node-lifecycle-controller node monitor period': 'ends the grace period of a silent node',
-  'scheduler flush of unschedulable pods': 'retries the unschedulable pods',
-  'cluster-autoscaler scan.due': 'scans for nodes to add or remove',
-  'cloud-instance launch time': 'ends its launch',
-  'route-target add delay': 'begins to get the requests of a route',
-  'route-target remove delay': 'ceases to get the requests of a route',
-  'traffic request interval': 'sends a request',
-}
-
 export function describeTimer(source: ReadableCluster, timer: EventQueueItem): TimerDescription {
-  const { to, event } = timer
-  const machine = source.system.machineId(to) ?? ''
-  const name = /^xstate\.after\.([^.]+)/.exec(event.type)?.[1] ?? event.type
-  const requeue = findRequeue(source, machine, timer)
-  const object = requeue === undefined ? findPod(source, to) : requeue.object
-  const id = object === undefined ? null : formatObjectId(object.kind ?? '', object.metadata)
-  const predicate = requeue?.predicate ?? TIMERS[`${machine} ${name}`] ?? `fires the timer "${name}"`
-  return { object: id, description: `${id ?? to} ${predicate}` }
+  const { to, from, event, upTo, schedule } = timer
+  const object = findTimerObject(source, timer)
+  const machine = source.system.incarnation(to)?.logic.machine
+  const context = source.system.peek(to)?.context
+  const isDeadline = schedule !== undefined
+  const timerMs = isDeadline ? undefined : upTo
+  const step = { before: context, after: context, event, self: to, from, deltas: [], timerMs, isDeadline }
+  const reason = machine === undefined ? 'a timer' : describeTimerReason(machine, step)
+  const actor = isRequeue(timer) ? `the key ${getKey(timer)} of ${to}` : to
+  return { object, description: `${object ?? actor} waits for ${reason}` }
+}
+
+/** Returns the object that a timer belongs to, as `Kind/namespace/name`, or null if there is none. */
+export function findTimerObject(source: ReadableCluster, timer: EventQueueItem): string | null {
+  const object = findRequeuedObject(source, timer) ?? findPod(source, timer.to)
+  return object === undefined ? null : formatObjectId(object.kind ?? '', object.metadata)
 }
 
 export const isRequeue = ({ event }: EventQueueItem): boolean => event.type === 'key.due'
 
-function findRequeue({ reader, options }: ReadableCluster, machine: string, timer: EventQueueItem) {
+const getKey = ({ event }: EventQueueItem): string | undefined => (event as { readonly key?: string }).key
+
+function findRequeuedObject({ system, reader, options }: ReadableCluster, timer: EventQueueItem) {
+  if (!isRequeue(timer)) return undefined
   const controller = listClusterControllers(options).find(
-    ({ descriptor }) => `${descriptor.name}-controller` === machine,
+    ({ descriptor }) => `${descriptor.name}-controller` === system.machineId(timer.to),
   )
-  if (!isRequeue(timer) || controller === undefined) return undefined
-  const { name, resource } = controller.descriptor as { readonly name: string; readonly resource?: string }
-  const isServed = findResourceByName(reader.profile, resource ?? '') !== undefined
-  const { key } = timer.event as { readonly key?: string }
-  const object = isServed ? findByKey(reader, resource as string, key) : undefined
-  return { object, predicate: object === undefined ? `requeues ${key}` : (REQUEUES[name] ?? 'is requeued') }
+  const { resource = '' } = (controller?.descriptor ?? {}) as { readonly resource?: string }
+  const isServed = findResourceByName(reader.profile, resource) !== undefined
+  return isServed ? findByKey(reader, resource, getKey(timer)) : undefined
 }
 
 /** Finds the pod that an actor works on. The actor's context holds either the pod or the pod's key. */

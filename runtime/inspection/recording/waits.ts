@@ -3,52 +3,22 @@
  * one actor. Machines give the words for their timers; see `declareWaits`. Start with `WaitTracker.findWait`.
  */
 
-import type { AnyStateMachine, AnyStateNode, EventObject } from 'xstate'
-import { listAllStateNodes } from '#actor-model/base/state-nodes'
+import type { EventObject } from 'xstate'
 import type { CallLostEvent, StreamEndedEvent } from '#actor-model/contract'
-import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import type { DeclaredStep, WaitDeclarations } from '#protocol/causes'
-import { DELAYED_SEND } from '#runtime/actor-system/engines/xstate/snapshot'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/actor-system/observation/trace'
+import { describeTimerReason } from '#runtime/cluster-state/queries/timer-reasons'
 
 /** A shorter time is the ordinary latency of a message. */
 const MIN_GAP_MS = 50
 /** A shorter timer, such as the time to write a rule, does not replace the reason of a wait that has just ended. */
 const MIN_LONG_DELAY_MS = 1_000
 
-/** Nearly every machine that calls a server has this delay, so none has to declare it. */
-const SHARED_WAITS: WaitDeclarations<unknown> = { 'request timeout': 'a request that timed out' }
-
-/** The name of the delay and the state of each `after` transition, by the type of its event. */
-const getDelays = memoizeByIdentity((machine: AnyStateMachine) => {
-  const nodes = listAllStateNodes(machine.root as AnyStateNode)
-  return new Map(
-    nodes.flatMap(({ after, key }) => after.map(({ eventType, delay }) => [eventType, { name: `${delay}`, key }])),
-  )
-})
-
-/** @internal Returns what a machine declares for a timer, which goes by the name of its delay or the type of its event. */
-export function findDeclaredWait(machine: AnyStateMachine, name: string) {
-  const waits: WaitDeclarations<unknown> = { ...SHARED_WAITS, ...machine.root.meta?.waits }
-  return Object.hasOwn(waits, name) ? waits[name] : undefined
-}
-
-/** A timer without a declaration is one of the user's, who knows it by its name. */
-function describeTimer({ event, from, to }: TraceRecord, snapshots: ActorStepSnapshots): string | undefined {
+function describeFiredTimer({ event, from, to }: TraceRecord, snapshots: ActorStepSnapshots): string | undefined {
   const { before, after = before, incarnation, ordinaryTimer } = snapshots
   if (incarnation === undefined || before === undefined) return undefined
-  const { machine } = incarnation.logic
-  const delay = getDelays(machine).get(event.type)
-  const { type } = event.type === DELAYED_SEND ? (event as EventObject & { event: EventObject }).event : event
-  const declared = findDeclaredWait(machine, delay?.name ?? type)
-  if (typeof declared === 'string') return declared
-  if (typeof declared === 'function') {
-    const contexts = { before: before.context, after: after?.context }
-    const step: DeclaredStep<unknown> = { ...contexts, event, self: to, from, deltas: [], timerMs: ordinaryTimer?.upTo }
-    return declared(step)
-  }
-  if (delay === undefined) return `the delayed event "${type}"`
-  return Number.isNaN(Number(delay.name)) ? `the delay "${delay.name}"` : `the timer of the state "${delay.key}"`
+  const contexts = { before: before.context, after: after?.context }
+  const step = { ...contexts, event, self: to, from, deltas: [], timerMs: ordinaryTimer?.upTo }
+  return describeTimerReason(incarnation.logic.machine, step)
 }
 
 /** Describes the delays of the actor system itself, which belong to no machine. */
@@ -96,7 +66,7 @@ export class WaitTracker {
     const delayMs = at - (this.timesMs[senderStep] ?? -Infinity)
     const isLate = senderStep >= 0 && delayMs >= MIN_GAP_MS
     let own: string | undefined
-    if (snapshots.delivery?.kind === 'timer') own = describeTimer(record, snapshots)
+    if (snapshots.delivery?.kind === 'timer') own = describeFiredTimer(record, snapshots)
     else if (isLate) own = describeLateMessage(event)
 
     let last = this.lastWaits[senderStep]

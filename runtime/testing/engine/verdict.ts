@@ -40,7 +40,7 @@ export type { DiagnosticKind, VerdictStatus }
 export interface UnreachedTimer {
   /** The object that the timer belongs to, as `Kind/namespace/name`, or null if there is none. */
   readonly object: string | null
-  /** What would have happened, such as `CronJob/default/report runs`. */
+  /** Who waits for what, such as `CronJob/default/report waits for the CronJob's schedule`. */
   readonly description: string
   /** When the timer would have fired, in simulated milliseconds since power-on. */
   readonly atMs: number
@@ -471,7 +471,7 @@ function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
       atMs: endMs,
       seed,
       message: `Checking stopped at ${formatSimulatedTime(endMs)} of simulated time in ${runs}, so a later failure would be missed.`,
-      details: next === undefined ? [] : [`Not reached: ${next.description} at ${formatSimulatedTime(next.atMs)}`],
+      details: next === undefined ? [] : [`Not reached: ${formatUnreachedTimer(next)}`],
       why: 'After your test ends, the simulator keeps running to catch late failures. This cluster was so busy that it reached the default limit on simulation work.',
       fix: "set how long to keep running, such as lookAhead: '1h' (--look-ahead 1h). The work limit then does not apply.",
     }),
@@ -706,12 +706,14 @@ export const createWarning = ({ why, fix, details = [], ...input }: WarningInput
 /** Returns a warning without its ID, for a case in which the same problem leaves the test without a result. */
 export const toInconclusiveReason = ({ id: _, ...reason }: Warning): Diagnostic => reason
 
-/** Says how far a test has looked ahead, if at all, as in `checked until 1d0h1m7s; next: Trial/a is requeued at 2d`. */
+const formatUnreachedTimer = ({ description, atMs }: UnreachedTimer): string =>
+  `${description}, due at ${formatSimulatedTime(atMs)}`
+
+/** Says how far a test has looked ahead, if at all, as in `checked until 2m00.000s; nothing more is scheduled`. */
 export function formatLookAhead({ heldUntilMs, pending }: Pick<Coverage, 'heldUntilMs' | 'pending'>): string[] {
   if (heldUntilMs === null) return []
   const [next] = pending
-  const rest =
-    next === undefined ? 'nothing more is scheduled' : `next: ${next.description} at ${formatSimulatedTime(next.atMs)}`
+  const rest = next === undefined ? 'nothing more is scheduled' : `next: ${formatUnreachedTimer(next)}`
   return [`checked until ${formatSimulatedTime(heldUntilMs)}; ${rest}`]
 }
 

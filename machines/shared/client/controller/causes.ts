@@ -30,13 +30,18 @@ export const WORK_QUEUE_CAUSES = declareCauses<{ readonly queue: WorkQueue }>({
 /** Says what the key of a `key.due` event has waited for. */
 export function describeRequeue(
   { name, resource, requeueReason }: ControllerDefinition,
-  { before: { queue, view }, event, timerMs }: DeclaredStep<ControllerContext>,
+  { before: { queue, view }, event, timerMs, isDeadline = false }: DeclaredStep<ControllerContext>,
 ): string {
   const { key } = event as RequeueDelayElapsedEvent
   if (requeueReason === undefined || numRequeues(queue, key) > 0)
     return `the ${name} controller's back-off after a failure`
   if (typeof requeueReason === 'string') return requeueReason
-  return requeueReason({ object: view[resource]?.objects.get(key), at: queue.due.get(key) ?? 0, delayMs: timerMs })
+  return requeueReason({
+    object: view[resource]?.objects.get(key),
+    at: queue.due.get(key) ?? 0,
+    delayMs: timerMs,
+    isDeadline,
+  })
 }
 
 /** Ranks a change for the keys of the object and of its controller. A new spec ranks highest, a new status lowest. */

@@ -20,7 +20,7 @@ import { reportLookAheadProgress } from './progress.ts'
 export const DEFAULT_LIMIT = '24h'
 const POLL_INTERVAL_MS = 1_000
 const MAX_REPORTED_TIMERS = 100
-const RXJS_TIMER = { object: null, description: 'an RxJS timer fires' }
+const RXJS_TIMER = { object: null, description: 'a subscription waits for an RxJS timer' }
 
 /** A timer of RxJS is no event of the system, and so has only its time. */
 type Timer = Partial<PendingTimer> & Pick<PendingTimer, 'dueMs'>

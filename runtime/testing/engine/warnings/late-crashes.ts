@@ -14,7 +14,7 @@ import { listWorkloads } from '#runtime/cluster/waits/readiness'
 import { MIN_WINDOW_MS } from '#runtime/cluster/waits/waiting'
 import { findKillingProbe } from '#runtime/cluster-state/diagnosis/pods'
 import { toPodName } from '#runtime/cluster-state/names/pod-name'
-import { describeTimer } from '#runtime/cluster-state/queries/pending-timers'
+import { findTimerObject } from '#runtime/cluster-state/queries/pending-timers'
 import { getContainerStatuses, getController } from '#runtime/cluster-state/queries/workloads'
 import { listScheduledFaults } from '#runtime/faults/schedule'
 import { prepareTrafficForLookAhead } from '../coverage/traffic.ts'
@@ -200,7 +200,7 @@ function warnOfCrashInFork(run: RunContext): void {
   const podIds = new Set<string | null>([...monitor.pods.values()].map(({ id }) => id))
   if (podIds.size === 0) return
   const { idle, internals } = fork.system
-  const isOfWatchedPod = ({ timer }: PendingTimer): boolean => podIds.has(describeTimer(fork, timer).object)
+  const isOfWatchedPod = ({ timer }: PendingTimer): boolean => podIds.has(findTimerObject(fork, timer))
   const lastKnownDueMs = idle.listPendingTimers().findLast(isOfWatchedPod)?.dueMs ?? -Infinity
   const lastStepForNewTimers = internals.steps + MAX_STEPS_FOR_NEW_TIMERS
   const follows = (pending: PendingTimer): boolean =>

@@ -17,7 +17,10 @@ export const horizontalPodAutoscalerController: ControllerDefinition = {
   serviceAccount: NAME,
   resource: HPA_RESOURCE,
   object: NAME,
-  requeueReason: `the HPA's periodic sync (every ${HPA_SYNC_PERIOD_MS / 1_000}s)`,
+  requeueReason: ({ isDeadline }) =>
+    isDeadline
+      ? 'the end of a stabilization window or scaling period'
+      : `the HPA's periodic sync (every ${HPA_SYNC_PERIOD_MS / 1_000}s)`,
   workers: 5,
   caches: [
     { resource: HPA_RESOURCE },

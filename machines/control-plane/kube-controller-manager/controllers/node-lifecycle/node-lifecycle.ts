@@ -119,7 +119,8 @@ export const nodeLifecycleControllerMachine = setup({
       },
     }),
     ...declareWaits({
-      'node monitor period': "the next check of the nodes' health",
+      'node monitor period': ({ isDeadline }) =>
+        isDeadline ? "the end of a silent node's grace period" : "the next check of the nodes' health",
       'zone.due': 'the rate limit for tainting unhealthy nodes',
     }),
   },

@@ -169,7 +169,8 @@ export const podEvictionMachine = setup({
   },
   meta: {
     ...declareWaits({
-      'toleration seconds': ({ timerMs = 0 }) => `the end of the pod's toleration of ${formatHumanDuration(timerMs)}`,
+      'toleration seconds': ({ timerMs = 0 }) =>
+        `the pod's eviction after its toleration of ${formatHumanDuration(timerMs)}`,
       retry: "the retry of a pod's deletion",
     }),
     slide: {

@@ -2,8 +2,10 @@ import { describe, expect, test, vi } from 'vitest'
 import { assign, createMachine } from 'xstate'
 import { showLookAheadProgress } from '#cli/output/look-ahead-progress'
 import { defineController } from '#runtime/cluster/controller-runtime/define-controller'
+import { createCluster } from '#runtime/cluster/create'
 import type { Traffic } from '#runtime/cluster/traffic/traffic'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
+import { describeTimer } from '#runtime/cluster-state/queries/pending-timers'
 import { setLookAheadListener } from '#runtime/testing/engine/look-ahead/progress'
 import { formatLookAhead, judge } from '#runtime/testing/engine/verdict'
 import {
@@ -55,8 +57,21 @@ describe('a node that loses power at the end of the script', () => {
   test.each([0, '2m'] as const)('names the pending eviction if lookAhead is %s', (lookAhead) => {
     const { status, warnings, coverage, cluster } = runOn({ nodes: 2 }, losingTheNode, { lookAhead })
     expect([status, warnings, coverage.heldUntilMs]).toEqual(['passed', [], Math.round(cluster.now)])
-    expect(formatLookAhead(coverage)[0]).toMatch(/^checked until \dm\S*; next: Pod\/default\/db is evicted at 7m\S*$/)
-    expect(coverage.pending).toMatchObject([{ object: 'Pod/default/db', description: 'Pod/default/db is evicted' }])
+    const description = "Pod/default/db waits for the pod's eviction after its toleration of 5m"
+    expect(formatLookAhead(coverage)[0]).toMatch(
+      new RegExp(`^checked until \\dm\\S*; next: ${description}, due at 7m\\S*$`),
+    )
+    expect(coverage.pending).toMatchObject([{ object: 'Pod/default/db', description }])
+  })
+
+  test('names the deadline of a loop that polls, and not its next tick', () => {
+    const cluster = createCluster({ nodes: 1 })
+    cluster.faults.powerOff('node-1')
+    cluster.run('20s')
+    const descriptions = cluster.system.idle
+      .listPendingTimers()
+      .map(({ timer }) => describeTimer(cluster, timer).description)
+    expect(descriptions).toContainEqual(expect.stringMatching(/ waits for the end of a silent node's grace period$/))
   })
 
   test('takes the limit from the scenario, unless an option overrides it', () => {
@@ -195,7 +210,7 @@ describe('a timer that repeats', () => {
     })
     expect(warnings).toEqual([])
     expect(formatLookAhead(coverage)[0]).toMatch(
-      /^checked until 1d0h1m[\d.]+s; next: Trial\/default\/a is requeued at 2d/,
+      /^checked until 1d0h1m[\d.]+s; next: Trial\/default\/a waits for the \S+ controller's requeueAfter, due at 2d/,
     )
   })
 })
@@ -240,7 +255,7 @@ describe('the budget of steps', () => {
     expect(warnings.map(withFullMessage)).toMatchObject([
       {
         message: expect.stringMatching(
-          /Checking stopped at .* in 2 of 3 runs.*Not reached: Pod.*report reaches .* at 23h.*lookAhead/,
+          /Checking stopped at .* in 2 of 3 runs.*Not reached: Pod.*report waits for the pod's activeDeadlineSeconds, due at 23h.*lookAhead/,
         ),
       },
     ])
@@ -283,7 +298,7 @@ test('a CronJob that does not run within 24 hours is named as the next timer', (
   })
   expect([warnings, formatLookAhead(coverage)[0]]).toEqual([
     [],
-    expect.stringContaining('next: CronJob/default/report runs at 3d'),
+    expect.stringContaining("next: CronJob/default/report waits for the CronJob's schedule, due at 3d"),
   ])
 })
 
