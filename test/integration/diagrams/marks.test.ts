@@ -106,13 +106,13 @@ test('a state that no bar has room for is named in the legend', () => {
   const draw = (endMs: number) => {
     const segments = [
       { label: 'Running', startMs: 0, endMs: 1_000, step: 0, tone: 'healthy' },
-      { label: 'Starting', startMs: 1_000, endMs, step: 0, tone: 'starting' },
+      { label: 'Init', startMs: 1_000, endMs, step: 0, tone: 'starting' },
       { label: 'Running', startMs: endMs, endMs: 3_000, step: 0, tone: 'healthy' },
     ] as const
     const sections = [{ title: 'web', plots: [], lanes: [{ label: 'web-1', segments }] }]
     return renderTimelineSvg({ startMs: 0, endMs: 3_000, changesMs: [], marks: [], sections })
   }
-  expect(draw(1_010)).toContain(', such as Starting<')
+  expect(draw(1_010)).toContain(', such as Init<')
   expect(draw(2_000)).not.toContain('such as')
 })
 
