@@ -195,6 +195,17 @@ test('no fold hides the eviction that succeeds after its refusals, or the return
   expect(rows.at(-1)).toContain('Deployment web: 2/2 ready')
 })
 
+test('a drain of many pods shows the first eviction that had to wait, and folds the others', () => {
+  const late = deployment('web', 8, { readinessProbe: { ...check, initialDelaySeconds: 4 } })
+  const story = tell({
+    given: [late, { ...budget, spec: { ...budget.spec, minAvailable: 7 } }],
+    steps: [['drain node-1 --ignore-daemonsets', '1s']],
+  })
+  expect(story).toMatch(/evict rejected.*delete Pod /s)
+  expect(story.match(/delete Pod /g)).toHaveLength(2)
+  expect(story).toMatch(/^fold .*ending with web-A\d evicted/m)
+})
+
 test('no fold hides that a pod is ready again after a failure', () => {
   const fault = { kind: 'fail-probe', pods: 'deployment/web', probe: 'readiness', duration: '20s' } as const
   const story = tell({
@@ -578,6 +589,13 @@ test("the deletion of a CronJob's old Jobs has its reason, and does not break up
   const story = tell({ steps: [['create cronjob tick --image=shop/tick --schedule="* * * * *"', '400s']] })
   expect(story).toMatch(/delete Job \S+ \(the history limit of its CronJob is exceeded\)/)
   expect(story.match(/^fold/gm)).toHaveLength(2)
+})
+
+test('the runs of a CronJob that fail alike are folded', () => {
+  const spec = { ...job.spec, backoffLimit: 0 }
+  const story = tell({ steps: [[report({ jobTemplate: { spec } }), '200s']] })
+  expect(story.match(/: exit 1|Failed=True/g)).toEqual([': exit 1', 'Failed=True'])
+  expect(story).toMatch(/^fold .*report-A3/m)
 })
 
 test('a fold with many new names lists only its pods and nodes', () => {

@@ -10,6 +10,7 @@
  */
 
 import { isContainerRuntimeName } from '#protocol/container-runtimes'
+import { findWorkloadKey } from '../../application/workloads.ts'
 import { getLeadership } from '../../summaries/component-status.ts'
 import { formatFailedCommand, listCommandFailures } from '../../trace/command-failures.ts'
 import { memoizeByTrace } from '../../trace/memoize.ts'
@@ -164,10 +165,12 @@ function toFacts(trace: ClusterTrace, group: EventGroup): NonNullable<Row['facts
   const action = count === undefined ? (isBinding ?? label) : Math.sign(count.after - count.before)
   const losesLastEndpoint = isAboutSlice(first) && group.at(-1)?.readyCount?.after === 0
   const leavesNoEndpoints = endpointIps?.length === 0 || losesLastEndpoint
-  // What a user does to one pod never stands for what they do to another.
-  const scope = USER_LANES.includes(first.component) ? first.key : family
+  // What a user does to one pod never stands for what they do to another. A drain evicts all pods alike.
+  const isEviction = first.isEviction || first.verb === 'evict'
+  const scope = USER_LANES.includes(first.component) && !isEviction ? first.key : family
   return {
     family,
+    workload: findCronJobKey(trace, first) ?? (isAboutPod(first) ? family : undefined),
     shape: [scope, topic, container, action, leavesNoEndpoints].join(),
     subjects: REPLICA_RESOURCES.has(getResource(first))
       ? group.map((event) => shortenNames(trace, getName(event)))
@@ -180,9 +183,16 @@ function toFacts(trace: ClusterTrace, group: EventGroup): NonNullable<Row['facts
   }
 }
 
-/** Words the count that an event leaves behind, such as `ReplicaSet web-B scaled to 3`. */
+/** Each run of a CronJob has a Job of its own, and so its pods are a new family. */
+function findCronJobKey(trace: ClusterTrace, { key, step }: SequenceEvent): string | undefined {
+  const workloadKey = findWorkloadKey(trace, key, step)
+  return workloadKey !== key && workloadKey.startsWith('cronjobs.batch/') ? workloadKey : undefined
+}
+
+/** Words the count or state that an event leaves behind, such as `ReplicaSet web-B scaled to 3`. */
 function describeResult(trace: ClusterTrace, event: SequenceEvent): string | undefined {
   if (event.scale !== undefined) return `${formatObjects(trace, [event])} scaled to ${event.scale.after}`
+  if (event.isEviction && event.isSideEffect) return `${formatName(trace, event)} evicted`
   if (event.readyCount === undefined) return undefined
   if (isAboutSlice(event)) return `${event.label} ${formatName(trace, event)}`
   return `${formatObjects(trace, [event])} at ${event.label}`

@@ -22,6 +22,9 @@ const MAX_CANDIDATES = 8
 /** Matches the delay in a kubelet's message. It doubles in each round of a crash loop. */
 export const BACK_OFF_DELAY = /(?<=back-off )\d[\dhms.]*/
 
+/** Matches the placeholders for several names, as in `web-A2, web-A3 and 3 more`. */
+const NAME_LIST = /\*(?:, \*)+(?: and \d+ more)?/g
+
 /** What a row says, with placeholders for the names that may differ in a repetition. */
 interface Pattern {
   readonly text: string
@@ -50,9 +53,11 @@ function toPattern(row: Row, variables: ReadonlySet<string>, isRecovery: boolean
     return '*'
   })
   // The failure of one workload or node never stands for that of another.
-  const failed = facts?.isAboutPod ? facts.family : label
+  const failed = facts?.workload ?? label
   const text = [from, to, sentence, names.length, isFailure && failed, isRecovery].join()
-  return { text, names, shape: isFailure || facts === undefined ? text : [from, to, facts.shape, isRecovery].join() }
+  if (facts === undefined) return { text, names, shape: text }
+  const shape = isFailure ? [sentence.replaceAll(NAME_LIST, '*'), failed] : [facts.shape, isRecovery]
+  return { text, names, shape: [from, to, ...shape].join() }
 }
 
 /** Whether an earlier row is about an object that has already taken the place of another, and so begins a later round. */

@@ -20,6 +20,8 @@ export interface Row extends SequenceMessage {
   readonly facts?: {
     /** Identifies the owner of the row's objects, or the object if it has none. */
     readonly family: string
+    /** Identifies the workload whose replicas or runs fail alike. Undefined unless the row is about pods, or a CronJob's Job. */
+    readonly workload: string | undefined
     /** Equal for rows that differ only in their pods, nodes and counts. */
     readonly shape: string
     /** The names of the pods, claims or volumes that the row is about. Others may take their place in a repetition. */
