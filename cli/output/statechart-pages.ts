@@ -197,11 +197,9 @@ function introduceComponent(name: string, files: ReadonlyMap<string, string>): s
   return [picture, ...[['Group', 'Controller', 'Work'], ['---', '---', '---'], ...rows].map(renderMarkdownRow), '']
 }
 
-function formatIndexEntry({ machine, component, role }: MachineCatalogEntry): string {
-  const part = findComponent(component)?.parts.find((each) => each.machine === machine.id)
-  const description = machine.root.description ?? (part && `${part.purpose}.`)
+function formatIndexEntry({ machine, role }: MachineCatalogEntry): string {
   const link = `- [${machine.id}](${machine.id}.md)${role === undefined ? '' : ` (${role})`}`
-  return description === undefined ? link : `${link}: ${description}`
+  return `${link}: ${machine.root.description}`
 }
 
 const formatSource = (source: string): string => `Source: \`${source}\`.`

@@ -126,7 +126,8 @@ export const kubectlMachine = setup({
   },
 }).createMachine({
   id: 'kubectl',
-  description: 'A kubectl command line: sends the requests that its verb builds, and runs its flows.',
+  description:
+    'Runs one kubectl command, step by step. The verb, such as get or delete, chooses each step. A flow is a longer step with its own statechart: an apply, a wait or a drain.',
   meta: declareWaits({ 'poll interval': "kubectl's next check" }),
   context: contextFromInput((input: KubectlInput<KubectlCommandLine>, delivery) => ({
     ...input,

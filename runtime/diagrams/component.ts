@@ -89,22 +89,40 @@ const listBoxRules: ExtraRules = (colors) => [
 export const layoutComponentFlow = (flow: StatechartView, widthPx = PAGE_SIZE.width): Promise<StatechartLayout> =>
   layoutFlow(flow, widthPx - 2 * MARGIN_PX)
 
-/** @param options.widthPx Decides the number of columns. The picture is wider only if its flow is. Default: a page. */
+/**
+ * @param options.widthPx Decides the number of columns. The picture is wider only if its flow is. Default: a page, on
+ *   which a picture that is too tall gets one more column.
+ */
 export function renderComponentSvg(
   picture: ComponentPicture,
   options: { readonly theme?: DiagramTheme | undefined; readonly widthPx?: number | undefined } = {},
 ): string {
   const widthPx = Math.max((options.widthPx ?? PAGE_SIZE.width) - 2 * MARGIN_PX, picture.main?.flow.width ?? 0)
   const columns = Math.max(1, Math.floor(widthPx / MIN_COLUMN_WIDTH_PX))
+  let content = renderPage(picture, widthPx, columns)
+  const isTooTall = options.widthPx === undefined && content.height + 2 * MARGIN_PX > PAGE_SIZE.height
+  if (isTooTall && doNamesFit(picture.boxes, widthPx, columns + 1)) content = renderPage(picture, widthPx, columns + 1)
+  const size = { width: widthPx + 2 * MARGIN_PX, height: content.height + 2 * MARGIN_PX }
+  const elements = [move(MARGIN_PX, MARGIN_PX, content.svg)]
+  return renderSvgDocument(picture.title, size, elements, options.theme, listBoxRules)
+}
+
+const getColumnWidthPx = (widthPx: number, columns: number): number => (widthPx + GAP_PX) / columns - GAP_PX
+
+/** The name of a box is the only text that cannot wrap. */
+function doNamesFit(boxes: readonly ComponentBox[], widthPx: number, columns: number): boolean {
+  const roomPx = getColumnWidthPx(widthPx, columns) - 2 * PADDING_PX
+  return boxes.every(({ machine, title = machine }) => measureText(title, 'name') <= roomPx)
+}
+
+function renderPage(picture: ComponentPicture, widthPx: number, columns: number): Block {
   const blocks = [
     magnify(renderLines([picture.title].filter(Boolean), 'heading'), TITLE_SCALE),
     magnify(renderLines(wrapText(picture.purpose, widthPx / PURPOSE_SCALE)), PURPOSE_SCALE),
     renderLines(wrapText(picture.peers ?? '', widthPx)),
     renderBody(picture, { widthPx, columns, spacingPx: 5 }),
   ]
-  const { height, svg } = stack(blocks, GAP_PX)
-  const size = { width: widthPx + 2 * MARGIN_PX, height: height + 2 * MARGIN_PX }
-  return renderSvgDocument(picture.title, size, [move(MARGIN_PX, MARGIN_PX, svg)], options.theme, listBoxRules)
+  return stack(blocks, GAP_PX)
 }
 
 /** Returns the figure for one slide, in the first grid that gives the largest text. */
@@ -141,7 +159,7 @@ function renderGroups(boxes: readonly ComponentBox[], grid: Grid): Block {
   const items = groups.length === 1 ? boxes.length : groups.length
   const rows = Math.ceil(items / grid.columns)
   const columns = Math.ceil(items / rows)
-  const widthPx = (grid.widthPx + GAP_PX) / columns - GAP_PX
+  const widthPx = getColumnWidthPx(grid.widthPx, columns)
   const blocks = groups.map(([heading, members]) => {
     const rendered = members.map((box) => renderBox(box, widthPx, spacingPx))
     const body = arrangeInColumns(rendered, groups.length === 1 ? columns : 1, widthPx, spacingPx)

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest'
 import { machineCatalog } from '#machines/catalogue'
 import { compileMachine } from '#runtime/actor-system/engines/compile/compile'
 import { lintMachine } from '#runtime/actor-system/engines/lint'
-import { listStateNodes } from '#runtime/actor-system/statechart/coverage'
 import { listFiles, readText } from '#test/support/repository-files'
 
 const coverageTests = listFiles('test/unit')
@@ -24,9 +23,8 @@ describe.each(machineCatalog.map((entry) => [entry.machine.id, entry] as const))
       expect(() => compileMachine(machine)).not.toThrow()
     })
 
-    test('has at least three states or a description', () => {
-      const stateCount = listStateNodes(machine).length - 1
-      expect(stateCount >= 3 || Boolean(machine.root.description)).toBe(true)
+    test('has a description, which is the caption of its picture', () => {
+      expect(machine.root.description ?? '', `Say in a sentence what ${id} does`).toMatch(/^\S.+\.$/)
     })
 
     test('has a unit test that requires full transition coverage', () => {

@@ -53,7 +53,7 @@ export const bgpSessionMachine = setup({
   },
 }).createMachine({
   id: 'bgp-session',
-  description: 'Learns the IPAM blocks of one other node.',
+  description: "Calico's BGP connection to one other node, from which it learns the routes to that node's pods.",
   meta: declareWaits({
     'graceful restart time': "BGP's graceful restart time",
     'connect retry time': "BGP's next attempt to connect",

@@ -90,7 +90,8 @@ export const birdMachine = setup({
   },
 }).createMachine({
   id: 'bird',
-  description: "Advertises the node's IPAM blocks over BGP, and installs routes to the blocks of other nodes.",
+  description:
+    "BIRD is Calico's routing daemon. It tells the other nodes over BGP which pod IPs are on its node, and installs routes to theirs.",
   context: initialContext(
     (input: BirdInput): BirdContext => ({ ...input, peers: [], prefixes: SortedMap.of(), streams: [] }),
   ),

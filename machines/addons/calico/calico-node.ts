@@ -163,7 +163,8 @@ export const calicoNodeMachine = setup({
   },
 }).createMachine({
   id: 'calico-node',
-  description: 'Claims IPAM blocks for one node and publishes the addresses of its pods.',
+  description:
+    "Calico's agent on one node. It claims blocks of IP addresses for the node's pods, and annotates each pod with its address.",
   meta: declareWaits({
     'watch delay': "Calico's watch of the cluster",
     'retry period': "Calico's retry of a request",

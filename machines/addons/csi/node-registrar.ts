@@ -52,6 +52,7 @@ function planCsiNode(
 
 export const csiNodeMachine = createReconcilerMachine({
   id: 'csi-node',
+  description: 'Registers the installed CSI drivers on one node, in its CSINode and with a zone label.',
   flow: {
     title: 'How a CSI driver is registered on a node',
     trigger: 'a node or a CSIDriver changes',

@@ -88,7 +88,8 @@ export const gatewayRecorderMachine = setup({
   },
 }).createMachine({
   id: 'gateway-recorder',
-  description: 'Records which Gateways and GatewayClasses have existed, so that a deleted one serves no routes.',
+  description:
+    'A helper of the simulator, which Kubernetes does not have. It records in an annotation which Gateways and GatewayClasses have existed, so that a deleted one serves no routes.',
   meta: declareWaits({ 'retry period': "the retry of an update of a route's status" }),
   context: initialContext(
     (input: GatewayRecorderInput, { self }): Context => ({

@@ -93,7 +93,7 @@ export const policyAgentMachine = setup({
   },
 }).createMachine({
   id: 'policy-agent',
-  description: 'Enforces NetworkPolicies on all nodes of a cluster with kindnet.',
+  description: 'Turns NetworkPolicies into firewall rules on all nodes of a cluster whose network plugin is kindnet.',
   context: contextFromInput((input: PolicyAgentInput) => ({
     ...input,
     table: { isNodeLocal: true },

@@ -116,11 +116,35 @@ export const addonInstallerMachine = setup({
   },
 }).createMachine({
   id: 'addon-installer',
-  description: 'Creates the objects of an add-on, or those that an image description lists under "creates".',
-  meta: declareWaits({
-    'node startup timeout': "kubeadm's time limit for the nodes to start",
-    'retry period': "kubeadm's retry of a request",
-  }),
+  description:
+    'Creates the objects of an add-on such as CoreDNS, one at a time. It also creates the objects that a simulated image is declared to create.',
+  meta: {
+    ...declareWaits({
+      'node startup timeout': "kubeadm's time limit for the nodes to start",
+      'retry period': "kubeadm's retry of a request",
+    }),
+    slide: {
+      title: 'How the objects of an add-on, such as CoreDNS, are installed',
+      states: {
+        checking: 'Take the next object',
+        waitingForNodes: 'Wait for the nodes: at most 30 s, so that pods can spread',
+        creating: 'Create the object: unless it exists',
+        readingKeys: 'Add missing entries: and keep those that have a value',
+        installed: 'Installed',
+      },
+      owns: { readingKeys: ['addingKeys'] },
+      arrows: {
+        'checking > waitingForNodes': 'a Deployment, with several nodes',
+        'checking > creating': 'any other object',
+        'checking > installed': 'none is left',
+        'waitingForNodes > creating': '',
+        'creating > checking': 'done',
+        'creating > readingKeys': 'an existing Secret or ConfigMap is to be filled',
+        'readingKeys > checking': '',
+      },
+      sidePaths: ['waiting'],
+    },
+  },
   context: contextFromInput((input: AddonInstallerInput, { disk }) =>
     disk?.has('installed') ? { ...input, requests: [] } : input,
   ),

@@ -110,7 +110,7 @@ export const kwokNodeMachine = setup({
     slide: { sidePaths: ['call.lost', 'request timeout'] },
   },
   description:
-    'Marks a fake Node as Ready, then updates its status every ten minutes. The Lease provides the frequent heartbeat.',
+    "KWOK marks one fake Node as Ready, and then updates its status every ten minutes. The node's Lease provides the frequent heartbeat.",
   context: contextFromInput((input: KwokNodeInput) => ({ retries: 0, ...input })),
   entry: 'start lease actor',
   initial: 'waitingForLease',

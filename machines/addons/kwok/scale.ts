@@ -75,7 +75,7 @@ export const kwokctlScaleMachine = setup({
   },
 }).createMachine({
   id: 'kwokctl-scale',
-  description: 'Runs kwokctl scale node once on the kwok host.',
+  description: 'Creates the missing fake nodes one at a time, as the command kwokctl scale node does.',
   meta: declareWaits({ 'retry period': "kwokctl's retry of a request" }),
   context: initialContext((input: KwokctlScaleInput) => ({ existingNodes: SortedMap.of(), next: 0, ...input })),
   initial: 'listingNodes',

@@ -49,6 +49,7 @@ export const localPathVolumeMachine = setup({
   },
 }).createMachine({
   id: 'local-path-volume',
+  description: 'Deletes the directory and the PersistentVolume of one local-path volume after its claim was deleted.',
   context: initialContext((input: ObjectReconcilerInput) => ({ ...input, uid: undefined })),
   initial: 'idle',
   states: {

@@ -101,6 +101,7 @@ export const localPathClaimMachine = setup({
   },
 }).createMachine({
   id: 'local-path-claim',
+  description: 'Creates a directory on a node, and a PersistentVolume that stands for it, for one claim.',
   context: initialContext((input: ObjectReconcilerInput) => ({ ...input, claim: undefined, storageClass: undefined })),
   initial: 'idle',
   states: {

@@ -132,7 +132,8 @@ export const routerMachine = setup({
   },
 }).createMachine({
   id: 'router',
-  description: 'Distributes routes between nodes, and carries traffic to and from the outside.',
+  description:
+    'The simulated network around the cluster. It tells every node how to reach the others, and carries traffic to and from the outside.',
   meta: declareWaits({ 'route propagation time': 'the spread of a route' }),
   context: contextFromInput(
     ({ internalCIDRs, externalHosts, staticRoutes, loadBalancer }: RouterInput): RouterContext => ({

@@ -122,7 +122,8 @@ export const oomKillerMachine = setup({
     ...KILL_CAUSES,
     ...declareWaits({ 'memory allocation time': "the growth of the containers' memory" }),
   },
-  description: "Kills containers by their OOM score when declared memory usage exceeds the node's capacity.",
+  description:
+    "The kernel's out-of-memory (OOM) killer. When the containers need more memory than their node has, it kills those with the highest OOM score.",
   context: contextFromInput(
     ({ capacityBytes }: OomKillerProtocol['input']): Context => ({ capacityBytes, consumers: [], killCount: 0 }),
   ),

@@ -164,13 +164,38 @@ export const networkClientMachine = setup({
 }).createMachine({
   id: 'network-client',
   description: 'Resolves a host name and sends one request at a time.',
-  meta: declareWaits({
-    'start delay': "the delay before a client's request",
-    'DNS timeout': 'a DNS lookup that timed out',
-    'connect timeout': 'a connection that timed out',
-    'retransmission timeout': 'the retransmission of a lost packet',
-    'stall.due': 'a call that gets no answer',
-  }),
+  meta: {
+    ...declareWaits({
+      'start delay': "the delay before a client's request",
+      'DNS timeout': 'a DNS lookup that timed out',
+      'connect timeout': 'a connection that timed out',
+      'retransmission timeout': 'the retransmission of a lost packet',
+      'stall.due': 'a call that gets no answer',
+    }),
+    slide: {
+      title: 'How a simulated client sends a request',
+      states: {
+        checkingHost: 'Check the host: is its IP address known?',
+        resolving: 'Ask DNS: with each search domain in turn',
+        connecting: 'Connect: resend a lost packet after 1 s, 2 s, 4 s and so on',
+        awaitingResponse: 'Wait for the response',
+        idle: 'Report the result',
+      },
+      owns: { checkingHost: ['scheduled'] },
+      arrows: {
+        'checkingHost > resolving': 'no',
+        'resolving > checkingHost': 'found',
+        'resolving > idle': 'not found',
+        'checkingHost > connecting': 'yes',
+        'checkingHost > idle': 'only the address was wanted',
+        'connecting > awaitingResponse': 'the server needs time',
+        'connecting > idle': 'answered, refused or timed out',
+        'awaitingResponse > idle': '',
+        'idle > checkingHost': 'next request',
+      },
+      sidePaths: ['reviewingAccess', 'runningKubectl', 'closed'],
+    },
+  },
   context: contextFromInput((input: RequestStarted, delivery) =>
     startRequest({ ip: '', records: [], resolvedAt: 0, connection: 0, peer: '' }, input, delivery),
   ),

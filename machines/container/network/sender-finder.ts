@@ -122,7 +122,8 @@ export const senderFinderMachine = setup({
   },
 }).createMachine({
   id: 'sender-finder',
-  description: 'Finds a running pod of the workload that traffic comes from, after the traffic has lost its pod.',
+  description:
+    "A helper of the simulator's load generator. When the pod that sends a test's traffic is lost, it finds another running pod of the same workload.",
   meta: declareWaits({
     'response timeout': "a search for the client's pod that timed out",
     'poll interval': 'a pod that can send the requests',

@@ -492,7 +492,25 @@ export const trafficMachine = setup({
 }).createMachine({
   id: 'traffic',
   description: 'Sends requests at a constant rate and records failures and outages.',
-  meta: declareWaits({ 'request interval': "the client's next requests" }),
+  meta: {
+    ...declareWaits({ 'request interval': "the client's next requests" }),
+    slide: {
+      title: "How the simulator's load generator sends a test's traffic",
+      states: {
+        sending: 'Send requests: at a constant rate, and record each result',
+        awaitingSender: 'Find another pod: of the workload that the traffic comes from',
+        draining: 'Wait for the open requests',
+        stopped: 'Stopped: the test can still read the results',
+      },
+      arrows: {
+        'sending > awaitingSender': 'the sending pod is lost',
+        'awaitingSender > sending': 'a pod is running',
+        'sending > draining': 'stopped, all sent, or its only pod has ended',
+        'awaitingSender > draining': 'stopped',
+        'draining > stopped': '',
+      },
+    },
+  },
   context: contextFromInput((input: TrafficInput, clock) => createTrafficContext(input, getMonotonicTime(clock))),
   initial: 'sending',
   entry: 'monitor source pod',

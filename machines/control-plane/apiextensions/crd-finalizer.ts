@@ -133,6 +133,7 @@ export const definitionDeletionMachine = setup({
   },
 }).createMachine({
   id: 'definition-deletion',
+  description: 'Deletes the custom resources of one deleted CustomResourceDefinition, and then removes its finalizer.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,
     crd: undefined,

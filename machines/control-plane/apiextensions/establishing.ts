@@ -25,6 +25,7 @@ const needsEstablishing = (crd: CustomResourceDefinition): boolean =>
 
 export const definitionEstablishmentMachine = createReconcilerMachine({
   id: 'definition-establishment',
+  description: 'Marks one CustomResourceDefinition as Established once its names are accepted.',
   flow: {
     title: 'One sync of the CRD establishing controller',
     trigger: 'a CRD changes',

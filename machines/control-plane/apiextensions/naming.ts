@@ -75,6 +75,7 @@ export const definitionNamingControllerMachine = setup({
   },
 }).createMachine({
   id: 'definition-naming-controller',
+  description: 'Accepts the names of a CustomResourceDefinition, unless another one in its group already uses them.',
   context: initialContext((input: ControllerInput) => ({
     ...input,
     cache: undefined,

@@ -52,6 +52,8 @@ function computeAvailability({ spec }: RegisteredApiService, caches: InformerCac
 
 export const apiServiceAvailabilityMachine = createReconcilerMachine({
   id: 'api-service-availability',
+  description:
+    'Sets the Available condition of one APIService, by whether its Service has the port and a ready endpoint.',
   flow: {
     title: 'One sync of the APIService availability controller',
     trigger: 'an APIService, its Service or its endpoints change',

@@ -94,6 +94,8 @@ export const apiserverBootstrapMachine = setup({
   },
 }).createMachine({
   id: 'apiserver-bootstrap',
+  description:
+    "Writes the cluster's default objects, such as the system namespaces and roles, to etcd when an API server starts. It also restores some of them after a deletion.",
   meta: declareWaits({
     'response timeout': 'a request of a starting API server that timed out',
     'retry delay': 'the retry of a starting API server',

@@ -40,7 +40,8 @@ export const containerDeletorMachine = setup({
   },
 }).createMachine({
   id: 'container-deletor',
-  description: 'Removes queued containers, sandboxes and images, one at a time.',
+  description:
+    "The kubelet's queue of unneeded containers, sandboxes and images, which it has the container runtime (CRI) remove one at a time.",
   meta: declareWaits({ 'runtime request timeout': 'a call of the container runtime that timed out' }),
   context: initialContext((input) => ({ ...input, queue: [] })),
   initial: 'idle',

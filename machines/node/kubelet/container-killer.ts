@@ -100,11 +100,33 @@ export const containerKillerMachine = setup({
   id: 'container-killer',
   description:
     'Stops one container. It runs the preStop hook, and then has the runtime send SIGTERM and, at the end of the grace period, SIGKILL.',
-  meta: declareWaits({
-    'grace period': "the pod's termination grace period",
-    'hook sleep': 'the preStop hook',
-    'retry interval': "the kubelet's retry to stop the container",
-  }),
+  meta: {
+    ...declareWaits({
+      'grace period': "the pod's termination grace period",
+      'hook sleep': 'the preStop hook',
+      'retry interval': "the kubelet's retry to stop the container",
+    }),
+    slide: {
+      title: 'How the kubelet stops a container',
+      states: {
+        starting: 'Check the container: does it have a preStop hook?',
+        runningHook: 'Run the hook: it uses up the grace period',
+        waitingForTerminationOrder: 'Wait if it is a sidecar: the other containers stop first',
+        stopping: 'Stop the container: SIGTERM, then SIGKILL when the grace period ends',
+        backingOff: 'Wait 10 s',
+        stopped: 'Stopped',
+      },
+      owns: { backingOff: ['waitingForRelist', 'checkingContainer'] },
+      arrows: {
+        'starting > runningHook': 'yes',
+        'starting > waitingForTerminationOrder': 'no',
+        'runningHook > waitingForTerminationOrder > stopping > stopped': '',
+        'stopping > backingOff': 'error',
+        'backingOff > starting': 'it still runs',
+        'backingOff > stopped': 'it has exited',
+      },
+    },
+  },
   context: contextFromInput((input, clock) => ({ ...input, startedAt: getMonotonicTime(clock) })),
   initial: 'starting',
   on: { 'container.killed': { actions: 'record stopped container' } },

@@ -289,7 +289,7 @@ export const evictionManagerMachine = setup({
       'cleanup poll interval': 'the cleanup of an evicted pod',
     }),
   },
-  description: 'Evicts pods when they, or the node, run short of memory or disk.',
+  description: 'The kubelet evicts pods when they, or the node, run short of memory or disk.',
   context: contextFromInput(({ parts }) => ({
     parts,
     stats: SortedMap.of<PodStats>(),

@@ -77,7 +77,7 @@ export const imagePullerMachine = setup({
   },
 }).createMachine({
   id: 'image-puller',
-  description: 'Pulls queued images, one at a time.',
+  description: "The kubelet's queue of image pulls, which it passes to the container runtime (CRI) one at a time.",
   context: initialContext((input) => ({ ...input, queue: [], pullStartedAt: 0 })),
   initial: 'idle',
   on: { 'image.pullRequest': { actions: 'enqueue pull' } },

@@ -274,7 +274,8 @@ export const nodeStatusMachine = setup({
       'images.outdated': "the kubelet's next list of its images",
     }),
   },
-  description: "Reports the node's conditions and capacity.",
+  description:
+    "The kubelet writes its node's conditions, capacity and images to the Node's status: at the next sync after a change, and otherwise every five minutes.",
   context: contextFromInput((input, clock) => {
     const at = getMonotonicTime(clock)
     return {

@@ -162,6 +162,8 @@ export const runtimeHealthMachine = setup({
   },
 }).createMachine({
   id: 'runtime-health',
+  description:
+    "The kubelet's check that the container runtime and its network are ready. While the runtime is down, the kubelet suspends its sync loop, which passes changes on to the pods.",
   meta: {
     ...declareCauses<RuntimeHealthContext>({
       effect(effect, { before, after: { problems, runtime } }) {

@@ -61,7 +61,8 @@ export const shutdownManagerMachine = setup({
   },
 }).createMachine({
   id: 'shutdown-manager',
-  description: 'Terminates the pods of a node that is shutting down.',
+  description:
+    'When a node shuts down gracefully, the kubelet terminates its regular pods first, and then its critical ones.',
   meta: declareWaits({
     'regular pod grace period': "the grace period of the node's shutdown",
     'critical pod grace period': "the grace period of the node's shutdown for critical pods",

@@ -2,10 +2,12 @@ import { expect, test } from 'vitest'
 import { COMPONENTS, findComponent } from '#machines/components'
 import { getComponentMachine } from '#runtime/cluster/statecharts/draw-component'
 import { layoutComponentFlow, renderComponentSvg } from '#runtime/diagrams/component'
+import { PAGE_SIZE } from '#runtime/diagrams/page'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
+import { readSvgSize } from '#runtime/diagrams/svg'
 import { drawStatechart } from '#runtime/public-api/diagrams'
-import { findSlideDefects, listShapes } from '#test/support/slide-geometry'
+import { findSlideDefects, findTextDefects, listShapes } from '#test/support/slide-geometry'
 
 const readText = (svg: string): string =>
   listShapes(svg)
@@ -41,6 +43,12 @@ test.each(COMPONENTS)('$name says whom it talks to, and has no command-line help
   const text = readText(await drawStatechart(name))
   expect(text).toContain(peers)
   expect(text).not.toContain('orrery')
+})
+
+test.each(COMPONENTS)('$name is no taller than a page', async ({ name }) => {
+  const svg = await drawStatechart(name)
+  expect(readSvgSize(svg).height).toBeLessThanOrEqual(PAGE_SIZE.height)
+  expect(findTextDefects(svg)).toEqual([])
 })
 
 test.each(COMPONENTS.filter(({ main }) => main === undefined))(

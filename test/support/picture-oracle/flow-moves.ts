@@ -22,6 +22,11 @@ export const UNDRAWN_MOVES: Readonly<Record<string, Readonly<Record<string, stri
     'reclaiming > updatingStatus': 'No plugin can reclaim the volume.',
   },
   'pod-eviction': { 'ended > marking': 'The eviction is requested again.' },
+  'pod-volume': {
+    'mounting > unmounted': 'The pod terminates before its volume is mounted.',
+    'resolving > unmounted': 'The pod terminates before its volume is mounted.',
+    'waitingForAttach > unmounted': 'The pod terminates before its volume is mounted.',
+  },
   'csi-claim': { 'writing > callingDriver': 'None: only other sidecars write before the call.' },
   'csi-volume': { 'writing > callingDriver': 'None: only other sidecars write before the call.' },
   scheduler: { 'filtering > idle': 'There are no nodes, or the pod no longer needs one.' },

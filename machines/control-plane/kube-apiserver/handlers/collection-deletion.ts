@@ -63,6 +63,8 @@ export const apiCollectionDeletionMachine = setup({
   },
 }).createMachine({
   id: 'api-collection-deletion',
+  description:
+    'Serves a request to delete all matching objects: the API server lists them once, and deletes them one at a time.',
   context: contextFromInput(
     ({ request, client, call: callId, server, servedApi, cache }: DeleteCollectionInput): Context => {
       const resourceInfo = findRequestedResource(servedApi, request)

@@ -168,7 +168,8 @@ export const disruptionClaimMachine = setup({
   },
 }).createMachine({
   id: 'disruption-claim',
-  description: "Takes one allowed disruption from a pod's PodDisruptionBudget before its eviction.",
+  description:
+    "Before the API server evicts a pod, it takes one allowed disruption from the pod's PodDisruptionBudget (PDB), or refuses the eviction.",
   meta: declareWaits({ 'PDB conflict retry delay': 'the retry of an update of a PodDisruptionBudget' }),
   context: initialContext((input: EvictionPdbCheckInput) => ({
     ...input,

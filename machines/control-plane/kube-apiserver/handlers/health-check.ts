@@ -51,6 +51,7 @@ export const apiHealthCheckMachine = setup({
   },
 }).createMachine({
   id: 'api-health-check',
+  description: 'Answers one health check of an API server. The server is healthy if a read from etcd succeeds in time.',
   meta: declareWaits({ 'health check timeout': 'a health check of etcd that timed out' }),
   context: initialContext((input: ApiHealthCheckInput) => input),
   initial: 'probing',

@@ -126,6 +126,8 @@ export const apiLogReaderMachine = setup({
   },
 }).createMachine({
   id: 'api-log-reader',
+  description:
+    "Serves kubectl logs in the API server: reads the pod from etcd, and then fetches the container's log from its node.",
   meta: declareWaits({ 'dial timeout': 'a connection to the kubelet that timed out' }),
   context: contextFromInput(
     (input: PodLogHandlerInput): Context => ({

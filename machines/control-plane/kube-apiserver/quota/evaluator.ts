@@ -127,7 +127,8 @@ export const quotaEvaluatorMachine = setup({
 }).createMachine({
   id: 'quota-evaluator',
   meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
-  description: 'Charges new objects to the ResourceQuotas of their namespace.',
+  description:
+    "The API server checks new objects against the ResourceQuotas of their namespace, and adds them to the quotas' usage.",
   context: initialContext((input: QuotaEvaluatorInput) => ({
     ...input,
     waiting: [],

@@ -82,6 +82,8 @@ export const etcdCompactorMachine = setup({
   },
 }).createMachine({
   id: 'etcd-compactor',
+  description:
+    'Discards old revisions in etcd. Every five minutes, the API servers compete for a round, and the winner discards the history from before the previous round.',
   meta: declareWaits({ 'compaction interval': 'the next compaction of etcd' }),
   context: contextFromInput(
     ({ etcd }: EtcdCompactorInput): Context => ({ etcd, member: 0, version: 0, revision: 0, previousRevision: 0 }),

@@ -112,7 +112,8 @@ export const apiConvertingReadMachine = setup({
   delays: { 'watch cache timeout': 3_000 },
 }).createMachine({
   id: 'api-converting-read',
-  description: 'Passes stored custom resources through their conversion webhook, keeping watch events in order.',
+  description:
+    'Serves a read of custom resources in another version than the stored one, by calling the conversion webhook of their CustomResourceDefinition (CRD).',
   meta: declareWaits({ 'watch cache timeout': "a read from the API server's cache that timed out" }),
   context: contextFromInput(
     (input: WebhookHandlerInput): Context => ({ ...input, queue: [], webhookProgress: NO_WEBHOOK_CALLS }),

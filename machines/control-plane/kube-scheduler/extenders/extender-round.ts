@@ -84,6 +84,8 @@ export const extenderRoundMachine = setup({
   },
 }).createMachine({
   id: 'extender-round',
+  description:
+    "Calls the scheduler's extenders one after another, for one phase of scheduling a pod. An extender is a web service that adds its own rules to the scheduler.",
   meta: declareWaits({ 'extender timeout': 'a call of a scheduler extender that timed out' }),
   context: contextFromInput((input: ExtenderCallsInput) => ({ error: undefined, ...input })),
   initial: 'selectingExtender',

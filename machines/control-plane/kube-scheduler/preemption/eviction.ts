@@ -101,6 +101,8 @@ export const evictionMachine = setup({
   },
 }).createMachine({
   id: 'eviction',
+  description:
+    'Evicts one pod that the scheduler has chosen as a victim of preemption: sets its DisruptionTarget condition, and then deletes it.',
   meta: {
     ...declareWaits({
       'rate limit delay before victim patch': "the scheduler's rate limit",

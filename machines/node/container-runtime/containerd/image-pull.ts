@@ -54,6 +54,8 @@ export const imagePullMachine = setup({
   },
 }).createMachine({
   id: 'image-pull',
+  description:
+    'One image pull in the container runtime: asks the registry for the image, and then downloads and unpacks its layers.',
   meta: declareWaits({
     'registry latency': "the registry's answer",
     'download time': 'the image pull',

@@ -43,6 +43,8 @@ export const podSandboxMachine = setup({
   },
 }).createMachine({
   id: 'pod-sandbox',
+  description:
+    "The sandbox of one pod in the container runtime: a pause container that holds the pod's network and IP address.",
   meta: declareWaits({
     'sandbox setup time': "the setup of the pod's sandbox",
     'sandbox teardown time': "the removal of the pod's sandbox",

@@ -94,7 +94,8 @@ export const mirrorPodMachine = setup({
   },
 }).createMachine({
   id: 'mirror-pod',
-  description: 'Keeps a read-only copy of one static pod in the API.',
+  description:
+    'The kubelet keeps a mirror pod in the API: a read-only copy of a static pod, which it runs from a file on its node.',
   meta: declareWaits({ 'retry backoff': "the kubelet's back-off before it writes a mirror pod" }),
   context: initialContext((input: MirrorPodInput) => ({ ...input, attempts: 0 })),
   initial: 'comparing',

@@ -54,6 +54,8 @@ interface ReportingFlow extends Pick<ReconcilerFlow, 'title' | 'trigger'> {
 }
 export interface ReconcilerOptions {
   readonly id: string
+  /** Says what the machine does for one object, in pictures and in the reference. */
+  readonly description?: string
   /** Says in pictures what `decide` does, because all reconcilers have the same states. */
   readonly flow?: ReconcilerFlow | ReportingFlow
   /** Computes the plan from the informer caches. Must be pure, and return no writes once the object has converged. */
@@ -134,6 +136,7 @@ export function createReconcilerMachine(options: ReconcilerOptions) {
     actions: createActions(options),
   }).createMachine({
     id: options.id,
+    description: options.description,
     meta: { slide: options.flow && toSlideMeta(options.flow) },
     context: initialContext((input: ObjectReconcilerInput) => ({ decision: EMPTY_PLAN, completedWrites: 0, ...input })),
     initial: 'idle',

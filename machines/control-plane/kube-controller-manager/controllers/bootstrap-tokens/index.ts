@@ -42,6 +42,7 @@ function computeDetachedSignature(content: string, token: Secret): string {
 
 export const clusterInfoMachine = createReconcilerMachine({
   id: 'cluster-info',
+  description: 'Signs the cluster-info ConfigMap with each bootstrap token, so that joining nodes can trust it.',
   flow: {
     title: 'One sync of the bootstrap signer',
     trigger: 'cluster-info or a bootstrap token changes',
@@ -70,6 +71,7 @@ export const clusterInfoMachine = createReconcilerMachine({
 
 export const bootstrapTokenMachine = createReconcilerMachine({
   id: 'bootstrap-token',
+  description: 'Deletes the Secret of one bootstrap token when the token expires.',
   flow: {
     title: 'One sync of the token cleaner',
     trigger: 'a bootstrap token changes, or its timer ends',

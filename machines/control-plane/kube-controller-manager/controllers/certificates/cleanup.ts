@@ -20,6 +20,7 @@ function isObsolete(request: SigningRequest, at: number): boolean {
 
 export const csrCleanupMachine = createReconcilerMachine({
   id: 'csr-cleanup',
+  description: 'Deletes one CertificateSigningRequest when it is old, or its certificate has expired.',
   flow: {
     title: 'One sync of the certificate request cleaner',
     trigger: 'every hour',

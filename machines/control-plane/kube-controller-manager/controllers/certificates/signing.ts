@@ -33,6 +33,7 @@ function computeStatus(request: SigningRequest, at: number): SigningRequest['sta
 
 export const csrSigningMachine = createReconcilerMachine({
   id: 'csr-signing',
+  description: 'Issues the certificate for one approved CertificateSigningRequest.',
   flow: {
     title: 'One sync of the certificate signing controller',
     trigger: 'a certificate request changes',

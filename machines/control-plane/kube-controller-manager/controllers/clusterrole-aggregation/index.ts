@@ -15,6 +15,7 @@ const FIELD_MANAGER = 'clusterrole-aggregation-controller'
 
 export const aggregatedClusterRoleMachine = createReconcilerMachine({
   id: 'aggregated-clusterrole',
+  description: 'Fills one aggregated ClusterRole with the rules of the roles that it selects.',
   flow: {
     title: 'One sync of the ClusterRole aggregation controller',
     trigger: 'a ClusterRole changes',

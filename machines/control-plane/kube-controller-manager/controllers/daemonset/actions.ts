@@ -30,6 +30,7 @@ import {
   CONTROLLER_REVISIONS_RESOURCE,
   DAEMON_SETS_RESOURCE,
   getOwnershipChangeResource,
+  planOwnershipChanges,
   readDaemonSetState,
 } from './observed-state.ts'
 import { planDaemonPodChanges } from './plan.ts'
@@ -65,6 +66,14 @@ const syncActions = {
 }
 
 const claimActions = {
+  'find revisions to adopt or release': update((context) => ({
+    claims: planOwnershipChanges(context.view?.[CONTROLLER_REVISIONS_RESOURCE], requireDaemonSet(context)),
+  })),
+  // Upstream reads the live DaemonSet again before it adopts a pod, even if it has just adopted a revision.
+  'find pods to adopt or release': update((context) => ({
+    claims: planOwnershipChanges(context.view?.pods, requireDaemonSet(context)),
+    mayAdopt: false,
+  })),
   'allow adoption': update(() => ({ mayAdopt: true })),
   'patch ownerReferences': effect((context) => {
     const claim = requireNextClaim(context)

@@ -1,7 +1,7 @@
 /**
- * Reconciles one DaemonSet (`syncDaemonSet` in k8s.io/kubernetes/pkg/controller/daemon). A sync claims pods and
- * revisions, records the template as a revision, ensures one pod per eligible node, advances the rollout and updates
- * the status.
+ * Reconciles one DaemonSet (`syncDaemonSet` in k8s.io/kubernetes/pkg/controller/daemon). A sync claims its revisions
+ * and records the template as one (`constructHistory`). It then claims its pods, ensures one pod per eligible node,
+ * advances the rollout and updates the status.
  */
 import { setup } from 'xstate'
 import { initialContext } from '#actor-model/contract'
@@ -32,7 +32,7 @@ export const daemonSetMachine = setup({
   ),
   initial: 'idle',
   description:
-    'Syncs never overlap. An unexpected or missing API response fails the sync, which is retried with backoff.',
+    'Syncs one DaemonSet. Syncs never overlap. An unhandled API error or a timeout fails the sync, which is retried with backoff.',
   on: {
     'sync.requested': { target: '.startingSync', actions: 'read state from caches' },
     'api.response': { target: '.backingOff', actions: 'requeue with backoff' },
@@ -53,12 +53,12 @@ export const daemonSetMachine = setup({
           actions: 'finish sync',
           description: 'Revisions may be deleted before the pods, so the status cannot be computed.',
         },
-        { target: 'claimingPodsAndRevisions' },
+        { target: 'claimingRevisions', actions: 'find revisions to adopt or release' },
       ],
     },
-    claimingPodsAndRevisions: createClaimingState({
+    claimingRevisions: createClaimingState({
       owner: 'DaemonSet',
-      dependents: 'pods and ControllerRevisions',
+      dependents: 'ControllerRevisions',
       getLiveOwner: 'get live daemonset',
       onRequestTimeout,
       onDone: 'syncingRevision',
@@ -130,8 +130,17 @@ export const daemonSetMachine = setup({
         },
         done: { type: 'final' },
       },
-      onDone: 'managingPods',
+      onDone: { target: 'claimingPods', actions: 'find pods to adopt or release' },
     },
+    // Upstream claims pods in `getDaemonPods`, which both `manage` and the update of the status call. So pods are
+    // claimed whether or not the expectations are satisfied.
+    claimingPods: createClaimingState({
+      owner: 'DaemonSet',
+      dependents: 'pods',
+      getLiveOwner: 'get live daemonset',
+      onRequestTimeout,
+      onDone: 'managingPods',
+    }),
     managingPods: {
       description: 'Ensures one pod per eligible node and advances the rolling update.',
       initial: 'checkingExpectations',
@@ -250,20 +259,20 @@ export const daemonSetMachine = setup({
       title: 'One sync of the DaemonSet controller',
       states: {
         idle: 'Idle',
-        claimingPodsAndRevisions: 'Claim pods: adopt or release them by selector',
         syncingRevision: 'Record revision: of the pod template',
+        claimingPods: 'Claim pods: adopt or release them by selector',
         creatingPods: 'Create pods: one on each eligible node',
         deletingPods: 'Delete pods: any misplaced, and a few outdated ones',
         syncingStatus: 'Write status: and prune history',
       },
-      owns: { syncingStatus: ['truncatingHistory'] },
+      owns: { syncingRevision: ['claimingRevisions'], syncingStatus: ['truncatingHistory'] },
       optional: ['deletingPods'],
       arrows: {
-        'idle > claimingPodsAndRevisions': 'watch event or requeue',
-        'claimingPodsAndRevisions > syncingRevision': '',
-        'syncingRevision > creatingPods': 'a node has no pod',
-        'syncingRevision > deletingPods': 'a pod must go',
-        'syncingRevision > syncingStatus': 'done, or changes are pending',
+        'idle > syncingRevision': 'watch event or requeue',
+        'syncingRevision > claimingPods': '',
+        'claimingPods > creatingPods': 'a node has no pod',
+        'claimingPods > deletingPods': 'a pod must go',
+        'claimingPods > syncingStatus': 'done, or changes are pending',
         'creatingPods > deletingPods > syncingStatus > idle': '',
       },
       sidePaths: ['backingOff'],

@@ -16,17 +16,13 @@ export function readDaemonSetState(key: string, view: InformerCaches) {
   if (set === undefined) return undefined
   const revisions = getOwnedObjects(view[CONTROLLER_REVISIONS_RESOURCE], set) as SortedMap<ControllerRevision>
   const pods = getOwnedObjects(view.pods, set) as SortedMap<Pod>
-  const pendingClaims = [
-    ...planOwnershipChanges(view[CONTROLLER_REVISIONS_RESOURCE], set),
-    ...planOwnershipChanges(view.pods, set),
-  ]
-  return { view, set, pods, revisions: revisions.values(), claims: pendingClaims }
+  return { view, set, pods, revisions: revisions.values() }
 }
 
 export const getOwnedObjects = (cache: InformerCache | undefined, { metadata }: DaemonSet): SortedMap<ApiObject> =>
   cache?.indexes.owner?.get(metadata.uid ?? '') ?? SortedMap.of()
 
-const planOwnershipChanges = (cache: InformerCache | undefined, set: DaemonSet): readonly OwnershipChange[] =>
+export const planOwnershipChanges = (cache: InformerCache | undefined, set: DaemonSet): readonly OwnershipChange[] =>
   computeOwnershipChanges(
     set,
     getOwnedObjects(cache, set),

@@ -22,7 +22,7 @@ export interface DaemonSetSyncContext extends ObjectReconcilerInput, PodBatchSta
   readonly set: DaemonSet | undefined
   readonly pods: SortedMap<Pod>
   readonly revisions: readonly ControllerRevision[]
-  /** The remaining adoptions and releases: revisions first, then pods. */
+  /** The remaining adoptions and releases of revisions or, later in the sync, of pods. */
   readonly claims: readonly OwnershipChange[]
   /** A live read has confirmed that the DaemonSet may adopt. */
   readonly mayAdopt: boolean

@@ -13,6 +13,8 @@ import { getTimeUntilDisruptionStaleMs, resetDisruptionTargetCondition } from '.
 
 export const podDisruptionMachine = createReconcilerMachine({
   id: 'pod-disruption',
+  description:
+    "Resets one pod's DisruptionTarget condition if the pod is not deleted within two minutes, and warns if several PodDisruptionBudgets select the pod.",
   flow: {
     title: 'One sync of the controller for stale disruptions',
     trigger: 'a pod is marked for eviction, or its timer ends',

@@ -22,6 +22,7 @@ const SKIP_MIRROR_LABEL = 'endpointslice.kubernetes.io/skip-mirror'
 
 export const mirroredEndpointsMachine = createReconcilerMachine({
   id: 'mirrored-endpoints',
+  description: 'Copies the Endpoints of one Service without a selector to EndpointSlices.',
   flow: {
     title: 'One sync of the EndpointSlice mirroring controller',
     trigger: 'someone edits Endpoints (Service has no selector)',

@@ -22,6 +22,7 @@ import {
 
 export const ephemeralVolumesMachine = createReconcilerMachine({
   id: 'ephemeral-volumes',
+  description: 'Creates a PersistentVolumeClaim for each generic ephemeral volume of one pod.',
   flow: {
     title: 'One sync of the ephemeral volume controller',
     trigger: 'a pod has ephemeral volumes',

@@ -27,6 +27,7 @@ export const orphanedJobPodController: ControllerDefinition = {
 
 export const orphanedJobPodMachine = createReconcilerMachine({
   id: 'orphaned-job-pod',
+  description: 'Removes the tracking finalizer from one pod whose Job is deleted or finished.',
   flow: {
     title: 'One sync of the controller for orphaned Job pods',
     trigger: 'a Job or its pod changes',

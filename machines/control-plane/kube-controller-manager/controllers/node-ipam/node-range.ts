@@ -48,6 +48,7 @@ export const nodeRangeMachine = setup({
   },
 }).createMachine({
   id: 'node-range',
+  description: 'Writes the range of pod IPs that was chosen for one Node to its podCIDR, in up to three attempts.',
   context: initialContext((input: NodeCidrWriterInput) => ({ ...input, tries: 0 })),
   initial: 'writing',
   states: {

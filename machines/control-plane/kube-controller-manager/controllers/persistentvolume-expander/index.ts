@@ -9,6 +9,7 @@ import type { PersistentVolumeClaim } from '#protocol/objects'
 
 export const expandingClaimMachine = createReconcilerMachine({
   id: 'expanding-claim',
+  description: 'Records an Event that says that one claim is waiting for an external resizer to grow its volume.',
   flow: {
     title: 'One sync of the volume expander',
     trigger: 'a bound claim requests more storage',

@@ -10,6 +10,7 @@ const FINALIZER = 'kubernetes.io/pv-protection'
 
 export const protectedVolumeMachine = createReconcilerMachine({
   id: 'protected-volume',
+  description: 'Keeps a finalizer on one PersistentVolume, so that it does not disappear while it is bound.',
   flow: {
     title: 'One sync of the volume protection controller',
     trigger: 'a PersistentVolume changes',

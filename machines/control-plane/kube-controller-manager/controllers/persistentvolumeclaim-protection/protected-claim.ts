@@ -66,6 +66,7 @@ export const protectedClaimMachine = setup({
   },
 }).createMachine({
   id: 'protected-claim',
+  description: 'Keeps a finalizer on one PersistentVolumeClaim, so that it does not disappear while a pod uses it.',
   context: initialContext((input: ObjectReconcilerInput) => ({ ...input, claim: undefined, isUsed: false })),
   initial: 'idle',
   states: {

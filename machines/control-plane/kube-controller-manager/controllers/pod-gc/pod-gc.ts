@@ -127,6 +127,7 @@ export const podGarbageCollectorControllerMachine = setup({
   },
 }).createMachine({
   id: 'pod-garbage-collector-controller',
+  description: 'Every 20 s, deletes the pods that no kubelet will remove, and finished pods if there are too many.',
   context: initialContext((input: PodGcInput) => ({
     ...input,
     pods: undefined,

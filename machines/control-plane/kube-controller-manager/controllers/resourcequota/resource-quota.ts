@@ -90,6 +90,7 @@ export const resourceQuotaMachine = setup({
   },
 }).createMachine({
   id: 'resource-quota',
+  description: "Adds up the usage that one ResourceQuota limits, and writes it to the quota's status.",
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,
     quota: undefined,

@@ -38,6 +38,7 @@ export const rootCaPublisherController: ControllerDefinition = {
 export function createRootCaPublisherMachine(certificate: string) {
   return createReconcilerMachine({
     id: 'root-certificate',
+    description: "Keeps the cluster's CA certificate in the ConfigMap kube-root-ca.crt of one namespace.",
     flow: {
       title: 'One sync of the root CA publisher',
       trigger: 'a namespace or its copy of the CA changes',

@@ -106,6 +106,7 @@ export const tokenSecretMachine = setup({
   },
 }).createMachine({
   id: 'token-secret',
+  description: 'Fills one ServiceAccount token Secret, or deletes it if its ServiceAccount does not exist.',
   context: initialContext((input: ObjectReconcilerInput) => ({ ...input, secret: undefined, account: undefined })),
   initial: 'idle',
   states: {

@@ -14,6 +14,7 @@ const DEFAULT_ACCOUNT_NAME = 'default'
 
 export const defaultServiceAccountMachine = createReconcilerMachine({
   id: 'default-service-account',
+  description: 'Creates the ServiceAccount named default in one namespace, whenever it is missing.',
   flow: {
     title: 'One sync of the ServiceAccount controller',
     trigger: 'a namespace is new, or loses its account',

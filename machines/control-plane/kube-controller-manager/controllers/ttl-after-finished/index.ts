@@ -12,6 +12,7 @@ import type { Job } from '#protocol/objects'
 
 export const finishedJobMachine = createReconcilerMachine({
   id: 'finished-job',
+  description: 'Deletes one finished Job after its ttlSecondsAfterFinished.',
   flow: {
     title: 'One sync of the TTL-after-finished controller',
     trigger: 'a Job finishes, or its timer ends',

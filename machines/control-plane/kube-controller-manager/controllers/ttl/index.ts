@@ -9,6 +9,7 @@ import { computeDesiredNodeTtl, NODE_TTL_ANNOTATION } from './desired-ttl.ts'
 
 export const nodeTtlMachine = createReconcilerMachine({
   id: 'node-ttl',
+  description: 'Annotates one Node with how long its kubelet may cache Secrets and ConfigMaps.',
   flow: {
     title: 'One sync of the TTL controller',
     trigger: 'a Node changes',

@@ -178,6 +178,22 @@ describe('adoption and release', () => {
     expect(requests(confirmed.on(errorResponse(404, 'NotFound')))).toMatchObject([{ verb: 'create', resource: 'pods' }])
   })
 
+  test('records the revision before it claims pods', () => {
+    const actor = syncWith({ ...orphans, revisions: [] })
+    expect(requests(actor)).toMatchObject([{ verb: 'create', resource: 'controllerrevisions.apps' }])
+    expect(requests(actor.on(okResponse(makeRevision(1))))).toMatchObject([
+      { verb: 'get', resource: 'daemonsets.apps' },
+    ])
+  })
+
+  test('checks the live DaemonSet once for revisions, and again for pods', () => {
+    const actor = syncWith({ ...orphans, revisions: [makeRevision(1, 'new', undefined, { ownerReferences: [] })] })
+    expect(outcome(actor.after('request timeout'))).toEqual(failedOutcome)
+    const adopting = actor.on(okResponse(set))
+    expect(outcome(adopting.after('request timeout'))).toEqual(failedOutcome)
+    expect(requests(adopting.on(okResponse()))).toMatchObject([{ verb: 'get', resource: 'daemonsets.apps' }])
+  })
+
   test('handles revisions before pods, and releases pods that no longer match', () => {
     const actor = syncWith({
       pods: [makeDaemonPod('one', 'a'), makeDaemonPod('two', 'a', { labels: {} })],
@@ -187,7 +203,7 @@ describe('adoption and release', () => {
     const released = actor.on(okResponse())
     expect(requests(released)).toMatchObject([{ verb: 'patch', resource: 'pods', name: 'two' }])
     expect(outcome(released.on(okResponse()))).toEqual(['idle', 'done'])
-    expect(requests(actor.on(errorResponse(404, 'NotFound')).on(okResponse()))).toMatchObject([{ verb: 'create' }])
+    expect(requests(actor.on(errorResponse(404, 'NotFound')))).toMatchObject([{ verb: 'create' }])
   })
 })
 
