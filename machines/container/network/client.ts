@@ -177,7 +177,7 @@ export const networkClientMachine = setup({
       states: {
         checkingHost: 'Check the host: is its IP address known?',
         resolving: 'Ask DNS: with each search domain in turn',
-        connecting: 'Connect: resend a lost packet after 1 s, 2 s, 4 s and so on',
+        connecting: 'Connect: resend lost packets, with growing pauses',
         awaitingResponse: 'Wait for the response',
         idle: 'Report the result',
       },

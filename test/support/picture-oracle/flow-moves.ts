@@ -24,6 +24,7 @@ export const UNDRAWN_MOVES: Readonly<Record<string, Readonly<Record<string, stri
   'pod-eviction': { 'ended > marking': 'The eviction is requested again.' },
   'pod-volume': {
     'mounting > unmounted': 'The pod terminates before its volume is mounted.',
+    'resolving > mounted': 'The cluster was started from exported objects, without those of the volume.',
     'resolving > unmounted': 'The pod terminates before its volume is mounted.',
     'waitingForAttach > unmounted': 'The pod terminates before its volume is mounted.',
   },

@@ -5,7 +5,7 @@ import type { SampleRun } from '#runtime/testing/graph/record'
 import { BUILT_IN_SAMPLE_RUNS } from '#runtime/testing/graph/runs/index'
 
 const REUSED_RUNS =
-  /^run(Rollouts|Pods|ApiRequests|DataPath|Jobs|PodResources|NodeFailure|Scheduling|ControlPlaneChanges|Autoscaling|Cloud|ClusterAutoscaler|Storage|NodeBootstrap|FakeNodes)Scenario$/
+  /^run(Rollouts|Pods|ApiRequests|DataPath|Jobs|PodResources|NodeFailure|Scheduling|ControlPlaneChanges|Autoscaling|Cloud|ClusterAutoscaler|Storage|NodeBootstrap|FakeNodes|CreatedKeys)Scenario$/
 
 function reclaimVolumes(cluster: Cluster): void {
   // The controller cannot delete a directory outside /tmp, so the last volume fails.

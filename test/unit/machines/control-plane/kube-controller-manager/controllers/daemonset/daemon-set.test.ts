@@ -194,6 +194,11 @@ describe('adoption and release', () => {
     expect(requests(adopting.on(okResponse()))).toMatchObject([{ verb: 'get', resource: 'daemonsets.apps' }])
   })
 
+  test('releases a revision that no longer matches, without a live check', () => {
+    const actor = syncWith({ revisions: [makeRevision(1, 'new', undefined, { labels: {} })] })
+    expect(requests(actor)).toMatchObject([{ verb: 'patch', resource: 'controllerrevisions.apps' }])
+  })
+
   test('handles revisions before pods, and releases pods that no longer match', () => {
     const actor = syncWith({
       pods: [makeDaemonPod('one', 'a'), makeDaemonPod('two', 'a', { labels: {} })],
