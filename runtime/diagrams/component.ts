@@ -5,7 +5,7 @@
  */
 
 import { groupToMap } from '#actor-model/base/collections'
-import { PAGE_SIZE } from './page.ts'
+import { HEIGHT_WITHIN_MARGINS_PX, PAGE_SIZE } from './page.ts'
 import { type Figure, getSlideScale, MAX_FIGURE_SIZE } from './slides.ts'
 import { layoutFlow } from './statechart/flow.ts'
 import type { StatechartLayout } from './statechart/layout.ts'
@@ -100,7 +100,7 @@ export function renderComponentSvg(
   const widthPx = Math.max((options.widthPx ?? PAGE_SIZE.width) - 2 * MARGIN_PX, picture.main?.flow.width ?? 0)
   const columns = Math.max(1, Math.floor(widthPx / MIN_COLUMN_WIDTH_PX))
   let content = renderPage(picture, widthPx, columns)
-  const isTooTall = options.widthPx === undefined && content.height + 2 * MARGIN_PX > PAGE_SIZE.height
+  const isTooTall = options.widthPx === undefined && content.height + 2 * MARGIN_PX > HEIGHT_WITHIN_MARGINS_PX
   if (isTooTall && doNamesFit(picture.boxes, widthPx, columns + 1)) content = renderPage(picture, widthPx, columns + 1)
   const size = { width: widthPx + 2 * MARGIN_PX, height: content.height + 2 * MARGIN_PX }
   const elements = [move(MARGIN_PX, MARGIN_PX, content.svg)]

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { COMPONENTS, findComponent } from '#machines/components'
 import { getComponentMachine } from '#runtime/cluster/statecharts/draw-component'
 import { layoutComponentFlow, renderComponentSvg } from '#runtime/diagrams/component'
-import { PAGE_SIZE } from '#runtime/diagrams/page'
+import { HEIGHT_WITHIN_MARGINS_PX } from '#runtime/diagrams/page'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
 import { readSvgSize } from '#runtime/diagrams/svg'
@@ -45,9 +45,9 @@ test.each(COMPONENTS)('$name says whom it talks to, and has no command-line help
   expect(text).not.toContain('orrery')
 })
 
-test.each(COMPONENTS)('$name is no taller than a page', async ({ name }) => {
+test.each(COMPONENTS)('$name fits between the margins of a page', async ({ name }) => {
   const svg = await drawStatechart(name)
-  expect(readSvgSize(svg).height).toBeLessThanOrEqual(PAGE_SIZE.height)
+  expect(readSvgSize(svg).height).toBeLessThanOrEqual(HEIGHT_WITHIN_MARGINS_PX)
   expect(findTextDefects(svg)).toEqual([])
 })
 
