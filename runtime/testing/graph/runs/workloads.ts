@@ -45,6 +45,8 @@ export function runRolloutsScenario(cluster: Cluster): void {
     buildWorkload('StatefulSet', 'db', { serviceName: 'db', replicas: 0 }),
   ])
   cluster.run('5s')
+  // The DaemonSet releases a revision that no longer matches its selector.
+  kubectl('label controllerrevisions -l app=agent app-')
   for (const object of ['sts/db', 'rc/legacy', 'svc/web', 'pdb/web', 'pvc/data-db-0']) kubectl.delete(object)
   cluster.run('10s')
   failStatusUpdates(cluster)
