@@ -44,7 +44,7 @@ export const kwokMachine = setup({
   },
 }).createMachine({
   id: 'kwok',
-  description: 'KWOK (Kubernetes WithOut Kubelet) stands in for the kubelets of the nodes that are annotated as fake.',
+  description: 'KWOK (Kubernetes WithOut Kubelet) simulates the kubelets of the nodes that are annotated as fake.',
   context: contextFromInput((input: KwokInput, { seed }: EventDeliveryMetadata) => ({
     ...input,
     identity: `${input.host}_${generateUid(seed, 'identity')}`,

@@ -44,7 +44,7 @@ export const kwokPodListMachine = setup({
   },
 }).createMachine({
   id: 'kwok-pod-list',
-  description: 'Lists the pods of a fake node once, when KWOK starts to stand in for its kubelet.',
+  description: 'Lists the pods of a fake node once, when KWOK starts to simulate its kubelet.',
   context: initialContext((input: KwokPodListInput) => input),
   initial: 'listing',
   states: {

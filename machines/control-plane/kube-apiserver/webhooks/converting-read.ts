@@ -113,7 +113,7 @@ export const apiConvertingReadMachine = setup({
 }).createMachine({
   id: 'api-converting-read',
   description:
-    'Serves a read of custom resources in another version than the stored one, by calling the conversion webhook of their CustomResourceDefinition (CRD).',
+    'Serves a read of custom resources whose CustomResourceDefinition (CRD) has a conversion webhook, which converts them to the requested version.',
   meta: declareWaits({ 'watch cache timeout': "a read from the API server's cache that timed out" }),
   context: contextFromInput(
     (input: WebhookHandlerInput): Context => ({ ...input, queue: [], webhookProgress: NO_WEBHOOK_CALLS }),

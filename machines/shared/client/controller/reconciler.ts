@@ -136,7 +136,7 @@ export function createReconcilerMachine(options: ReconcilerOptions) {
     actions: createActions(options),
   }).createMachine({
     id: options.id,
-    description: options.description,
+    ...(options.description && { description: options.description }),
     meta: { slide: options.flow && toSlideMeta(options.flow) },
     context: initialContext((input: ObjectReconcilerInput) => ({ decision: EMPTY_PLAN, completedWrites: 0, ...input })),
     initial: 'idle',
