@@ -61,7 +61,8 @@ export const attachHistory = (snapshot: TraceSnapshot, blockers: readonly Blocke
 /** A blocker is read from the status, which may contradict the recorded changes until the kubelet has reported them. */
 function describeBlocker(snapshot: TraceSnapshot, { reason, object, message }: Blocker): string {
   const isOutdated = reason === 'ContainerNotReady' && findUnreportedStart(snapshot, object as Pod) !== undefined
-  return isOutdated ? `the kubelet has not reported this start yet, so the status still says that ${message}` : message
+  if (!isOutdated) return message
+  return `the kubelet has not reported the container's latest start yet, so the status still says that ${message}`
 }
 
 const from = (...changes: readonly (Change | undefined)[]): Partial<History> => ({ changes })

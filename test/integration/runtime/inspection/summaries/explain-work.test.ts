@@ -135,7 +135,7 @@ test.each([
   const lines = explainObject(trace, 'pod/web', start.step).lines.slice(-2)
   expect(lines.map(({ text }) => text)).toEqual([
     expect.stringMatching(/^kubelet started container web/),
-    expect.stringMatching(`^the kubelet has not reported this start yet, .* ${status}`),
+    expect.stringMatching(`^the kubelet has not reported the container's latest start yet, .* ${status}`),
   ])
   expect(format(explainObject(trace, 'pod/web', report.step))).not.toContain('has not reported')
 })
