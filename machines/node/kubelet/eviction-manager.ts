@@ -283,7 +283,10 @@ export const evictionManagerMachine = setup({
   meta: {
     ...USAGE_CAUSES,
     ...declareWaits({
-      'monitoring interval': "the kubelet's checks of memory and disk every 10s",
+      'monitoring interval': ({ isDeadline }) =>
+        isDeadline
+          ? "a change that the kubelet's checks of memory and disk can notice"
+          : "the kubelet's checks of memory and disk every 10s",
       'runtime request timeout': 'a call of the container runtime that timed out',
       'cleanup timeout': 'the cleanup of an evicted pod that timed out',
       'cleanup poll interval': 'the cleanup of an evicted pod',
