@@ -28,8 +28,11 @@ export function describeTimer(source: ReadableCluster, timer: EventQueueItem): T
   const step = { before: context, after: context, event, self: to, from, deltas: [], timerMs, isDeadline }
   const reason = machine === undefined ? 'a timer' : describeTimerReason(machine, step)
   const actor = isRequeue(timer) ? `the key ${getKey(timer)} of ${to}` : to
-  return { object, description: `${object ?? actor} waits for ${reason}` }
+  return { object, description: `${object ?? actor} waits for ${toPendingReason(reason)}` }
 }
+
+/** Machines word a timeout that has happened, as `a request that timed out`. A pending one may yet be cancelled. */
+const toPendingReason = (reason: string): string => reason.replace(/ that timed out$/, ' to time out')
 
 /** Returns the object that a timer belongs to, as `Kind/namespace/name`, or null if there is none. */
 export function findTimerObject(source: ReadableCluster, timer: EventQueueItem): string | null {

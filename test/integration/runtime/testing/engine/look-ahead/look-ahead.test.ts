@@ -367,3 +367,13 @@ describe('traffic', () => {
     expect(sendTo('failsAfter: 5h; recoversAfter: 5h2s').failures).toMatchObject([{ property: 'no request fails' }])
   })
 })
+
+test('a verdict does not say that a request has timed out while its timeout is pending', () => {
+  const cluster = createCluster({ nodes: 1 })
+  cluster.faults.partition('node-1', 'cp-1')
+  cluster.run('15s')
+  const descriptions = cluster.system.idle
+    .listPendingTimers()
+    .map(({ timer }) => describeTimer(cluster, timer).description)
+  expect(descriptions).toContainEqual(expect.stringMatching(/ waits for a request to time out$/))
+})
