@@ -292,7 +292,8 @@ export const evictionManagerMachine = setup({
       'cleanup poll interval': 'the cleanup of an evicted pod',
     }),
   },
-  description: 'The kubelet evicts pods when they, or the node, run short of memory or disk.',
+  description:
+    'The kubelet evicts pods when they, or the node, run short of memory or disk. The real kubelet checks every 10 s; the simulated one skips the checks that cannot find anything new.',
   context: contextFromInput(({ parts }) => ({
     parts,
     stats: SortedMap.of<PodStats>(),

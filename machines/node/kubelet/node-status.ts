@@ -275,7 +275,7 @@ export const nodeStatusMachine = setup({
     }),
   },
   description:
-    "The kubelet writes its node's conditions, capacity and images to the Node's status: at the next sync after a change, and otherwise every five minutes.",
+    "The kubelet writes its node's conditions, capacity and images to the Node's status: at the next sync after a change, and otherwise every five minutes. The real kubelet syncs every 10 s; the simulated one skips the syncs that would write nothing.",
   context: contextFromInput((input, clock) => {
     const at = getMonotonicTime(clock)
     return {

@@ -163,7 +163,7 @@ export const runtimeHealthMachine = setup({
 }).createMachine({
   id: 'runtime-health',
   description:
-    "The kubelet's check that the container runtime and its network are ready. While the runtime is down, the kubelet suspends its sync loop, which passes changes on to the pods.",
+    "The kubelet's check that the container runtime and its network are ready. While the runtime is down, the kubelet suspends its sync loop, which passes changes on to the pods. The real kubelet checks every 5 s; the simulated one sleeps while both are ready.",
   meta: {
     ...declareCauses<RuntimeHealthContext>({
       effect(effect, { before, after: { problems, runtime } }) {

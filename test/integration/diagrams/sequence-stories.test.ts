@@ -195,6 +195,20 @@ test('no fold hides the eviction that succeeds after its refusals, or the return
   expect(rows.at(-1)).toContain('Deployment web: 2/2 ready')
 })
 
+test('a fold of similar steps says that a failure among them does not recur', () => {
+  const late = deployment('web', 2, { readinessProbe: { ...check, initialDelaySeconds: 10 } })
+  const story = tell({
+    given: (c) => {
+      c.kubectl('cordon node-2')
+      c.apply([late, { ...budget, spec: { ...budget.spec, minAvailable: 1 } }])
+      c.kubectl('rollout status deployment/web')
+      c.kubectl('uncordon node-2')
+    },
+    steps: [['drain node-1 --ignore-daemonsets', '20s']],
+  })
+  expect(story).toMatch(/^fold .*more steps like .*no failure as in steps \d+, \d+\)$/m)
+})
+
 test('a drain of many pods shows the first eviction that had to wait, and folds the others', () => {
   const late = deployment('web', 8, { readinessProbe: { ...check, initialDelaySeconds: 4 } })
   const story = tell({

@@ -250,7 +250,7 @@ describe('why', () => {
          11.575s  kubelet pulled an image for Pod default/web-7887448d46-2tmdx: docker.io/library/nginx:latest
          11.695s  kubelet started container nginx of Pod default/web-7887448d46-2tmdx
          32.003s  kubelet could not patch Pod default/web-7887448d46-2tmdx: etcdserver: mvcc: database space exceeded
-         38.036s  the kubelet has not reported this start yet, so the status still says that container nginx of Pod default/web-7887448d46-2tmdx has not started yet
+         38.036s  the kubelet has not reported the container's latest start yet, so the status still says that container nginx of Pod default/web-7887448d46-2tmdx has not started yet
          38.036s  etcd has the alarm NOSPACE and refuses writes: compact it, defragment it and disarm the alarm"
     `)
     repair(cluster)

@@ -56,9 +56,10 @@ export const etcdCompactorMachine = setup({
     'request timeout': 60_000,
   },
   guards: {
-    'won first compaction round': when(
+    // The first round has no earlier revision to compact to.
+    'won a round after the first': when(
       'etcd.response',
-      ({ revision }, { reply }) => (reply as TxnReply).succeeded && revision === 0,
+      ({ revision }, { reply }) => (reply as TxnReply).succeeded && revision !== 0,
     ),
     'won compaction round': when('etcd.response', (_, { reply }) => (reply as TxnReply).succeeded),
   },
@@ -95,8 +96,8 @@ export const etcdCompactorMachine = setup({
       entry: 'claim compaction round',
       on: {
         'etcd.response': [
-          { guard: 'won first compaction round', target: 'idle', actions: 'record compaction round' },
-          { guard: 'won compaction round', target: 'compacting', actions: 'record compaction round' },
+          { guard: 'won a round after the first', target: 'compacting', actions: 'record compaction round' },
+          { guard: 'won compaction round', target: 'idle', actions: 'record compaction round' },
           { target: 'idle', actions: 'store latest version of compaction key' },
         ],
         'etcd.failed': 'idle',

@@ -30,8 +30,11 @@ interface Fold {
 const toMessage = ({ facts, ...message }: Row): SequenceMessage => message
 const formatRange = (first: number, last: number): string => (first === last ? `${first}` : `${first}–${last}`)
 
+const formatSteps = (numbers: readonly number[]): string =>
+  `${numbers.length === 1 ? 'step' : 'steps'} ${formatNames(numbers.map(String))}`
+
 const formatAbsentSteps = (numbers: readonly number[]): string =>
-  numbers.length === 0 ? '' : `without ${numbers.length === 1 ? 'step' : 'steps'} ${formatNames(numbers.map(String))}`
+  numbers.length === 0 ? '' : `without ${formatSteps(numbers)}`
 
 /**
  * A long list of replacements is cut down to the new pods and nodes, from which the claims and volumes follow. Names
@@ -99,7 +102,9 @@ function describeAbsentFailures(
   const numbers = [...drawn].flatMap(([number, row]) =>
     row.isFailure && first <= number && number <= last && !recurring.has(identify(row)) ? number : [],
   )
-  return formatAbsentSteps(numbers.filter((number) => !recursDuring(trace, drawn.get(number), hidden)))
+  const absent = numbers.filter((number) => !recursDuring(trace, drawn.get(number), hidden))
+  // Other steps may be absent too, so this must not read as a complete list.
+  return absent.length === 0 ? '' : `no failure as in ${formatSteps(absent)}`
 }
 
 function toFoldRow(
