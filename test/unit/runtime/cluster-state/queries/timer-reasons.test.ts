@@ -5,7 +5,7 @@ import { builtInMachines } from '#machines/catalogue'
 import { describeTimerReason } from '#runtime/cluster-state/queries/timer-reasons'
 
 test.each([
-  ['leader-elector', 'jittered retry period', /next attempt/, /expiry of the leader's Lease/],
+  ['leader-elector', 'jittered retry period', /next attempt/, /next chance to take the Lease/],
   ['eviction-manager', 'monitoring interval', /every 10s/, /^a change /],
 ])('%s words its %s as a tick when it fires, and as a deadline while it is pending', (id, name, tick, deadline) => {
   const machine = builtInMachines.find((each) => each.id === id)
