@@ -9,7 +9,9 @@
 
 import * as v from 'valibot'
 import { findSimilarName } from '#actor-model/base/nearest'
+import { isRecord } from '#base/collections/records'
 import { mapOf, oneOf } from '#base/schema'
+import { printNotice } from '#runtime/inspection/redaction/log'
 
 export interface WarningDefinition {
   /** The section of the reference. */
@@ -455,14 +457,16 @@ export function isWarningOn(levels: WarningLevels | undefined, id: WarningId): b
   return Object.entries(levels ?? {}).some(([key, level]) => key.startsWith(`${id}:`) && level !== 'off')
 }
 
+function suggestId(name: string): string {
+  const similar = findSimilarName(name, Object.keys(WARNINGS))
+  const suggestion = similar === undefined ? '' : `Did you mean "${similar}"? `
+  return `${suggestion}The IDs are listed in docs/reference/warnings.md.`
+}
+
 function findIdProblem(id: string): string | undefined {
   if (id === '*') return undefined
   const { name, subject } = parseWarningId(id)
-  if (!Object.hasOwn(WARNINGS, name)) {
-    const similar = findSimilarName(name, Object.keys(WARNINGS))
-    const suggestion = similar === undefined ? '' : ` Did you mean "${similar}"?`
-    return `there is no warning "${name}".${suggestion} The IDs are listed in docs/reference/warnings.md.`
-  }
+  if (!Object.hasOwn(WARNINGS, name)) return `there is no warning "${name}". ${suggestId(name)}`
   if (subject === undefined) return undefined
   const definition: WarningDefinition = WARNINGS[name as WarningName]
   if (definition.subject === undefined) return `the warning "${name}" has no subject. Remove ":${subject}".`
@@ -478,7 +482,31 @@ const idSchema = v.pipe(
   ),
 )
 
-export const warningLevelsSchema: v.GenericSchema<WarningLevels> = mapOf(oneOf(['warn', 'fail', 'off']), idSchema)
+/**
+ * Drops each entry that turns off an unknown warning, with a notice, so that a release can retire a warning. Any other
+ * level stays an error, because the user would rely on a check that does not happen.
+ */
+function dropUnknownOffEntries(levels: unknown): unknown {
+  if (!isRecord(levels)) return levels
+  const unknownIds = Object.keys(levels).filter((id) => {
+    const { name } = parseWarningId(id)
+    // A pattern such as `late-*` was never an ID, and the name must be safe to print.
+    return levels[id] === 'off' && /^[\w-]+$/.test(name) && !Object.hasOwn(WARNINGS, name)
+  })
+  for (const id of unknownIds) {
+    const { name } = parseWarningId(id)
+    printNotice(`There is no warning "${name}", so turning it off has no effect. ${suggestId(name)}`)
+  }
+  if (unknownIds.length === 0) return levels
+  return Object.fromEntries(Object.entries(levels).filter(([id]) => !unknownIds.includes(id)))
+}
+
+const knownLevelsSchema = mapOf(oneOf(['warn', 'fail', 'off']), idSchema)
+
+export const warningLevelsSchema: v.GenericSchema<WarningLevels> = {
+  ...knownLevelsSchema,
+  '~run': ({ value }, config) => knownLevelsSchema['~run']({ value: dropUnknownOffEntries(value) }, config),
+}
 
 /**
  * The key under which `loadConfig` adds the config file's `warnings` to the cluster options that it returns. They are an

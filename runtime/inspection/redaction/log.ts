@@ -1,4 +1,4 @@
-/** Prints what a user's component logs. */
+/** Prints what a user's component logs, and notices about options. */
 
 let filter = (values: readonly unknown[]): readonly unknown[] => values
 
@@ -10,4 +10,15 @@ export function setLogFilter(next: typeof filter): void {
 export function printLog(values: readonly unknown[]): void {
   // oxlint-disable-next-line no-restricted-globals -- The user asks for the output, and the run cannot depend on it.
   console.log(...filter(values))
+}
+
+/** Options are validated again for each run of a test. */
+const printedNotices = new Set<string>()
+
+/** Prints a remark that is about no particular test, once, to standard error. */
+export function printNotice(text: string): void {
+  if (printedNotices.has(text)) return
+  printedNotices.add(text)
+  // oxlint-disable-next-line no-restricted-globals -- The library has no other output, and no run can depend on it.
+  console.warn(...filter([text]))
 }

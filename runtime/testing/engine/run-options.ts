@@ -28,8 +28,8 @@ export interface CommonRunOptions extends WaitOptions {
   readonly settles?: boolean | undefined
   /**
    * Makes warnings fail the test, or turns them off, by their IDs, as in `{ '*': 'fail', 'late-crash': 'off' }`. By
-   * default, all warnings are printed and none fails the test. An unknown ID is an error. See
-   * docs/reference/warnings.md.
+   * default, all warnings are printed and none fails the test. An unknown ID is an error, unless you turn it off.
+   * See docs/reference/warnings.md.
    */
   readonly warnings?: WarningLevels | undefined
 }

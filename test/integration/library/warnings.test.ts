@@ -35,7 +35,7 @@ test("a test's options override the scenario's, ID by ID", () => {
   expect(runScenario(strict)).toMatchObject({ status: 'failed', failures: [{ id: 'unchecked-action' }], warnings: [] })
   expect(runScenario(strict, { warnings: { program: 'off' } }).status).toBe('failed')
   expect(runScenario(strict, { warnings: { 'unchecked-action': 'off' } })).toMatchObject({ ok: true, warnings: [] })
-  expect(() => runScenario(strict, { warnings: { unchecked: 'off' } as never })).toThrow('"unchecked-action"?')
+  expect(() => runScenario(strict, { warnings: { unchecked: 'fail' } as never })).toThrow('"unchecked-action"?')
 })
 
 test('the option is not one of the cluster', () => {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { renderWarningsReference, WARNINGS_PAGE } from '#cli/dev/generate/warnings'
 import { parseConfig } from '#runtime/cluster/config/config'
 import { getWarningLevel, isWarningOn, mergeWarningLevels } from '#runtime/cluster/config/warnings'
@@ -10,9 +10,10 @@ test('the reference of the warnings is current', () => {
 })
 
 test.each([
-  [{ 'late-crsh': 'off' }, 'there is no warning "late-crsh". Did you mean "late-crash"?'],
-  [{ 'zzz:web': 'off' }, 'there is no warning "zzz". The IDs are listed in'],
-  [{ toString: 'off' }, 'there is no warning "toString"'],
+  [{ 'late-crsh': 'fail' }, 'there is no warning "late-crsh". Did you mean "late-crash"?'],
+  [{ 'zzz:web': 'warn' }, 'there is no warning "zzz". The IDs are listed in'],
+  [{ toString: 'fail' }, 'there is no warning "toString"'],
+  [{ 'late-*': 'off' }, 'there is no warning "late-*"'],
   [{ 'early-assertion:web': 'off' }, 'the warning "early-assertion" has no subject. Remove ":web".'],
   [{ 'unseen-step:*': 'off' }, 'to mean every subject, write only "unseen-step".'],
   [{ 'unseen-step:': 'off' }, 'to mean every subject, write only "unseen-step".'],
@@ -20,6 +21,18 @@ test.each([
   ['off', 'warnings: expected'],
 ])('%j is refused', (warnings, message) => {
   expect(() => parseConfig({ warnings })).toThrow(message)
+})
+
+test('turning off a warning that does not exist prints one notice, and keeps the other entries', () => {
+  const printed = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  onTestFinished(() => printed.mockRestore())
+  const warnings = { 'late-crashh': 'off', 'late-crashh:web': 'off', regression: 'off' }
+  expect(parseConfig({ warnings }).values).toEqual({ warnings: { regression: 'off' } })
+  expect(printed.mock.calls).toEqual([
+    [
+      'There is no warning "late-crashh", so turning it off has no effect. Did you mean "late-crash"? The IDs are listed in docs/reference/warnings.md.',
+    ],
+  ])
 })
 
 test('a subject may have colons', () => {
