@@ -3,8 +3,11 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { LIMITS } from '#actor-model/options/limits'
+import { FILE_SIZE_EXCESS } from '#manifests/size-limits'
 import { toRelativePath } from './confine.ts'
-import { InvalidInputError } from './errors.ts'
+import { requireTextWithinLimits } from './encoding.ts'
+import { InputLimitError, InvalidInputError } from './errors.ts'
 
 /** What an input may do besides being read. Only the caller can grant these; no file can. See docs/SECURITY.md. */
 export interface InputPermissions {
@@ -60,7 +63,7 @@ export function toRelativePaths(message: string): string {
 /**
  * Returns a program's output, or undefined if it is not on the PATH.
  *
- * @throws {InvalidInputError} When it fails; names `input` and includes the program's message.
+ * @throws {InvalidInputError} When it fails or prints too much; names `input` and includes the program's message.
  */
 export function runTool(
   input: string,
@@ -71,9 +74,13 @@ export function runTool(
   if (args.some((arg) => arg.includes('\0')))
     throw new InvalidInputError(`${input}: a name or value for ${program} contains a null character`)
   const env = { ...process.env, ...(allowRemote ? {} : OFFLINE_ENVIRONMENT) }
-  const { error, status, stdout, stderr } = spawnSync(program, args, { env, encoding: 'utf8', maxBuffer: Infinity })
+  const maxBuffer = LIMITS.fileSize.max
+  const { error, status, stdout, stderr } = spawnSync(program, args, { env, encoding: 'utf8', maxBuffer })
   if (error !== undefined && 'code' in error && error.code === 'ENOENT') return undefined
-  if (status === 0) return stdout
+  const output = `${input}: the output of ${program} ${args[0]}`
+  if (error !== undefined && 'code' in error && error.code === 'ENOBUFS')
+    throw new InputLimitError(`${output}: ${FILE_SIZE_EXCESS}`)
+  if (status === 0) return requireTextWithinLimits(output, stdout)
   // Each line is marked as a quotation, because an untrusted template controls the text of its errors.
   const message = toRelativePaths(error?.message ?? stderr.trim())
     .replace(KUSTOMIZE_ERROR_PREFIX, '')

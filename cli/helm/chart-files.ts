@@ -4,7 +4,7 @@ import { basename, posix, relative, sep } from 'node:path'
 import { memoizeByText } from '#base/collections/memoize'
 import { listFileCredentials } from '#runtime/inspection/redaction/credential-values'
 import { listFolder } from '../common/confine.ts'
-import { readDecodedFile } from '../common/encoding.ts'
+import { readDecodedFile, requireTextWithinLimits } from '../common/encoding.ts'
 import { visitArchive } from './chart-schemas.ts'
 
 export const CHART_SOURCE_FILE = /\.(ya?ml|tpl)$/
@@ -34,7 +34,7 @@ export function listDefaultCredentials(files: readonly string[]): string[] {
   const texts = files.filter(isDefaultsFile).map(readDecodedFile)
   for (const archive of files.filter((file) => file.endsWith('.tgz')))
     visitArchive(archive, (content, entry) => {
-      if (isDefaultsFile(entry)) texts.push(content.toString())
+      if (isDefaultsFile(entry)) texts.push(requireTextWithinLimits(`${archive}: ${entry}`, content.toString()))
     })
   return texts.flatMap(listChartCredentials)
 }

@@ -3,11 +3,14 @@
  * port of the view, which is the read-only API server that Helm talks to, and passes each GET to the simulation's
  * thread for an answer.
  */
+
 import { randomUUID, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { LIMITS } from '#actor-model/options/limits'
+import { FILE_SIZE_EXCESS } from '#manifests/size-limits'
 import type { HelmOutput } from '#runtime/cluster/helm/program'
 import { connectToParent } from '../common/blocking-worker.ts'
 import { ProcessGroup } from '../common/process-group.ts'
@@ -42,7 +45,9 @@ function execHelm({ args, env }: RunCommand): Promise<HelmOutput> {
     const output = { stdout: '', stderr: '' }
     const group = new ProcessGroup(['helm', ...args], env, {
       onOutput(stream, text) {
+        if (output[stream].length > LIMITS.fileSize.max) return
         output[stream] += text
+        if (output[stream].length > LIMITS.fileSize.max) void stop(`its output ${FILE_SIZE_EXCESS}`)
       },
       onExit(exitCode, signal) {
         clearTimeout(timer)
@@ -50,10 +55,12 @@ function execHelm({ args, env }: RunCommand): Promise<HelmOutput> {
         else resolve({ exitCode, ...output })
       },
     })
-    const timer = setTimeout(async () => {
+    const stop = async (problem: string): Promise<void> => {
+      clearTimeout(timer)
       await group.kill()
-      reject(new Error(`it has not ended within ${HELM_TIMEOUT_MS / 1_000}s of real time`))
-    }, HELM_TIMEOUT_MS)
+      reject(new Error(problem))
+    }
+    const timer = setTimeout(stop, HELM_TIMEOUT_MS, `it has not ended within ${HELM_TIMEOUT_MS / 1_000}s of real time`)
   })
 }
 

@@ -1,9 +1,11 @@
 /** Reads the paths that a test passes to `apply`, to the cluster option `manifests` and to `loadManifests`. */
+
 import { hash } from 'node:crypto'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { LRUCache } from 'lru-cache'
 import { tryCall } from '#actor-model/base/try-call'
+import { LIMITS } from '#actor-model/options/limits'
 import type { ApiProfile } from '#api/schema/schema'
 import type { LocatedManifest } from '#manifests/problems'
 import type { ManifestReader } from '#runtime/cluster/install/manifest-paths'
@@ -87,6 +89,8 @@ function digestPath(path: string): string | undefined {
   return tryCall(() => {
     const stats = statSync(path)
     if (stats.isDirectory()) return hash('sha256', readdirSync(path).join('/'))
+    // Such a file is refused or skipped, and reading it could fill the memory.
+    if (stats.size > LIMITS.fileSize.max) return `${stats.size} ${stats.mtimeMs}`
     return stats.isFile() ? hash('sha256', readFileSync(path)) : undefined
   })
 }

@@ -65,7 +65,10 @@ export class HelmValueFinder {
   /** @param root The folder that the user named. */
   constructor(chart: string, root: string, profile: ApiProfile, options: HelmOptions) {
     this.profile = profile
-    this.values = listChartValues(readChartFiles(chart, root), (options.values ?? []).map(readTextFile))
+    this.values = listChartValues(
+      readChartFiles(chart, root),
+      (options.values ?? []).map((file) => readTextFile(file)),
+    )
     this.renderTexts = (set) =>
       renderChart(chart, root, profile, { ...options, set: [...(options.set ?? []), ...set] }, { quiet: true }).map(
         ({ text }) => text,

@@ -14,6 +14,7 @@ import {
 } from '#runtime/actor-system/replay/record'
 import type { ConditionReads } from '#runtime/cluster-state/queries/read-log'
 import { learnOperation } from '#runtime/inspection/redaction/cluster-redactor'
+import { readRecordingFile } from '../../common/encoding.ts'
 import { InvalidInputError } from '../../common/errors.ts'
 import { adoptRecordedPlans } from '../../helm/plan-store.ts'
 import { readTextFile } from '../../input/manifests.ts'
@@ -62,7 +63,7 @@ export function replayRecording(
  */
 export function readRecording(text: string): RunRecording {
   const isFile = existsSync(text) || text.endsWith('.json')
-  const content = (isFile ? readTextFile(text) : text).trim()
+  const content = (isFile ? readTextFile(text, readRecordingFile) : text).trim()
   try {
     const recording = (
       content.startsWith('{') ? parseJsonInput(content) : decodeReplayToken(content)

@@ -1,5 +1,7 @@
+import { LIMITS } from '#actor-model/options/limits'
+
 /** The nesting limit of manifests. Parsing, validating and applying them recurse on the caller's stack. */
-export const MAX_MANIFEST_DEPTH = 256
+export const MAX_MANIFEST_DEPTH = LIMITS.nesting.max
 
 export const TOO_DEEP_MESSAGE = `nested more than ${MAX_MANIFEST_DEPTH} levels deep; flatten it, or send it to orrery serve with kubectl`
 

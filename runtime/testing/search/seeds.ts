@@ -17,6 +17,7 @@ import { DEFAULT_SEED } from '#actor-model/base/random'
 import { deriveRandom } from '#actor-model/contract'
 import { checkArguments } from '#actor-model/options/arguments'
 import { type Duration, toMilliseconds } from '#actor-model/options/duration'
+import { LIMITS } from '#actor-model/options/limits'
 import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#actor-model/options/parse'
 import { UsageError } from '#actor-model/options/usage-error'
 import { closedObject, listOf, oneOf, wholeNumber } from '#base/schema'
@@ -230,8 +231,6 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
   }
 }
 
-const MAX_SEEDS = 10_000_000
-
 const EMPTY_FAULT_KINDS_MESSAGE = "must not be empty. List some kinds, or use faults: 'none' to run without faults."
 
 const faultKindsSchema = v.pipe(
@@ -242,7 +241,7 @@ const faultKindsSchema = v.pipe(
 export const checkScenarioEntries = {
   ...runOptionsSchema.entries,
   budget: v.optional(wholeNumber(0)),
-  seeds: v.optional(wholeNumber(1, MAX_SEEDS)),
+  seeds: v.optional(wholeNumber(1, LIMITS.seeds.max)),
   seed: v.optional(wholeNumber(0)),
   faults: v.optional(
     v.lazy((input) => (Array.isArray(input) ? faultKindsSchema : oneOf(['all', 'default', 'none', 'pods']))),
