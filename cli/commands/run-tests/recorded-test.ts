@@ -4,8 +4,17 @@ import { isDeepStrictEqual } from 'node:util'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { findProgram, getCodeHash } from '#protocol/program-registry'
 import type { Recording } from '#runtime/actor-system/replay/record'
-import { createDiagnostic, createWarning, judge, type Verdict } from '#runtime/testing/engine/verdict'
-import { runSearch } from '#runtime/testing/search/search'
+import { runTaskSync } from '#runtime/testing/engine/task'
+import {
+  addVoidChecks,
+  createDiagnostic,
+  createWarning,
+  judge,
+  listVoidChecks,
+  type RunResult,
+  type Verdict,
+} from '#runtime/testing/engine/verdict'
+import { runLocalSearch, runSearch } from '#runtime/testing/search/search'
 import { InvalidInputError } from '../../common/errors.ts'
 import { digestRelease } from '../../helm/answers.ts'
 import { createClusterForManifests } from '../../input/apply-manifests.ts'
@@ -130,7 +139,7 @@ async function runAgain(
       const isExcerpt = test.setup.strategy.kind !== 'once'
       const verdict = test.needsSearch
         ? repeatSearch(runner)
-        : judge([result], { isSample: true, isExcerpt, inconclusive })
+        : confirmVoidChecks(judge([result], { isSample: true, isExcerpt, inconclusive }), result, runner)
       const recording = runner.record(
         cluster.recording,
         test.job,
@@ -140,6 +149,17 @@ async function runAgain(
       return { verdict: withOmissions(verdict, { file: scenario.file, hasHooks: scenario.hasHooks }), recording }
     }
   }
+}
+
+/** A check that was void in the replayed run may not be void in the other runs of its search, so they are made too. */
+function confirmVoidChecks(verdict: Verdict, replayed: RunResult, runner: ScenarioRunner): Verdict {
+  if (!verdict.ok || listVoidChecks([replayed]).length === 0 || replayed.defersVoidChecks) return verdict
+  const { results } = runner.withStrategy((strategy) => runTaskSync(runLocalSearch(strategy)))
+  return addVoidChecks(
+    verdict,
+    replayed,
+    results.map(({ result }) => result),
+  )
 }
 
 function repeatSearch(runner: ScenarioRunner): Verdict {

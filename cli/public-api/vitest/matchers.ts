@@ -9,6 +9,7 @@ import { callbackSchema, closedObject, oneOf, stringOf, stringSchema } from '#ba
 import { ActorHandle } from '#runtime/actor-system/handles/actor-handle'
 import { rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
 import { Cluster } from '#runtime/cluster/cluster'
+import { findConfiguredWarnings } from '#runtime/cluster/config/warnings'
 import { RealClusterError } from '#runtime/cluster/real-connection/connection'
 import { WaitTimeoutError } from '#runtime/cluster/waits/checked-waits'
 import { resolveWait, type WaitOptions } from '#runtime/cluster/waits/waiting'
@@ -28,8 +29,10 @@ import {
   type Diagnostic,
   getDiagnosticKey,
   judge,
+  listVoidChecks,
   type RunResult,
 } from '#runtime/testing/engine/verdict'
+import { toVoidReason, voidsPass } from '#runtime/testing/engine/void-checks'
 import { containsCode } from '../../input/config.ts'
 import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
 import { formatAssumptionSummary } from '../../output/assumptions.ts'
@@ -101,15 +104,23 @@ function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: D
 /** The warnings that the present file has printed, so that each appears only once. */
 let printed = { testPath: '', keys: new Set<string>() }
 
-/** Passes the warnings of a matcher on to the scenario or model around it, or else prints them. */
+/**
+ * Passes the warnings of a matcher on to the scenario or model around it, or else prints them.
+ *
+ * @throws {UsageError} When the matcher is a test of its own, and its check was void.
+ */
 function reportWarnings({ testPath = '' }: MatcherState, cluster: Cluster, result: RunResult): void {
   // The failures are left out, because `.not` turns one into a pass.
-  const { warnings } = judge([{ ...result, failures: [] }])
+  const { warnings } = judge([{ ...result, failures: [] }], { isExcerpt: true })
+  const voidChecks = listVoidChecks([result])
   const run = findEnclosingRun(cluster)
   if (run !== undefined) {
-    for (const warning of warnings) run.warn(warning)
+    for (const warning of [...warnings, ...voidChecks]) run.warn(warning)
     return
   }
+  const reasons = voidChecks.filter((each) => voidsPass(each, findConfiguredWarnings(cluster))).map(toVoidReason)
+  if (reasons.length > 0)
+    throw new UsageError(formatWarningsAndUnchecked({ inconclusive: reasons, warnings: [] }).join('\n'))
   // Test files may share a process.
   if (printed.testPath !== testPath) printed = { testPath, keys: new Set() }
   for (const warning of warnings) {
@@ -136,7 +147,7 @@ function runClusterMatcher(
 ) {
   const received = requireCluster(actual)
   const { result, error } = runTest(received, script, { lookAhead: 0, ...options }, MATCHER)
-  const verdict = judge([state.isNot ? withEveryName(result) : result])
+  const verdict = judge([state.isNot ? withEveryName(result) : result], { isExcerpt: true })
   const { failures, inconclusive } = verdict
   const [failure] = failures
   if (failure !== undefined && !CONDITION_FAILURE_KINDS.includes(failure.kind)) throw error

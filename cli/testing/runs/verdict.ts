@@ -169,7 +169,7 @@ function formatLabelledFault(fault: Fault): string {
 const formatListedFault = (fault: Fault): string =>
   `  ${(typeof fault.start === 'number' ? formatSimulatedTime(fault.start) : '').padStart(10)}  ${describeFault(fault)}`
 
-/** The warnings, and the reasons why something was not checked. */
+/** The reasons why something was not checked, which decide the verdict and so come first, and the warnings. */
 export function formatWarningsAndUnchecked(
   { warnings, inconclusive }: Pick<Verdict, 'warnings' | 'inconclusive'>,
   acceptedFile: AcceptedFile = 'flag',
@@ -179,7 +179,7 @@ export function formatWarningsAndUnchecked(
     ...diagnostic.details.map(indent),
     ...formatAcceptedEntries(diagnostic.harms ?? [], acceptedFile),
   ]
-  return [...warnings.flatMap(format('WARN')), ...inconclusive.flatMap(format('NOT CHECKED'))]
+  return [...inconclusive.flatMap(format('NOT CHECKED')), ...warnings.flatMap(format('WARN'))]
 }
 
 /**

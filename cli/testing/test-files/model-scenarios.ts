@@ -10,6 +10,7 @@ import {
   createRequirement,
   createRunResult,
   judge,
+  listVoidChecks,
   type Requirement,
   type RunResult,
   type Warning,
@@ -116,6 +117,7 @@ function addWarnings<O extends PathOutcome>(outcome: O, ofModel: readonly Warnin
       ...result,
       warnings: [...result.warnings, ...ofModel],
       requirements: [...result.requirements.filter((each) => !isBrokenReference(each)), ...requirements],
+      defersVoidChecks: true,
       deferredRequirements: result.requirements.filter(isBrokenReference),
     },
   }
@@ -127,5 +129,8 @@ const isBrokenReference = ({ unmet }: Requirement): boolean =>
 function judgeDeferredRequirements(results: readonly RunResult[]): readonly Warning[] {
   const deferred = results.flatMap(({ deferredRequirements = [] }) => deferredRequirements)
   const met = results.flatMap(({ requirements }) => requirements).filter(({ unmet }) => unmet === undefined)
-  return judge([createRunResult({ requirements: [...deferred, ...met] })]).warnings
+  const { warnings } = judge([createRunResult({ requirements: [...deferred, ...met] })])
+  // A run that has ended early may have missed what its checks were about to see.
+  const hasPassed = results.every(({ failures, inconclusive }) => failures.length + inconclusive.length === 0)
+  return [...warnings, ...(hasPassed ? listVoidChecks(results) : [])]
 }

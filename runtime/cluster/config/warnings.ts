@@ -20,6 +20,11 @@ export interface WarningDefinition {
   readonly meaning: string
   /** What to do about it. */
   readonly cure: string
+  /**
+   * When the warning proves that a check could not have failed: `'always'`, or the end of the sentence "The test is
+   * inconclusive if …". Absent if it never does. The code that raises the warning decides, by setting `isVoid`.
+   */
+  readonly voidIf?: string
   /** What may follow the ID after a colon, such as "the name of the condition". Absent if nothing may. */
   readonly subject?: string
 }

@@ -325,6 +325,7 @@ export class RunConditions {
    * @internal
    */
   finish(): void {
+    for (const { name } of [...this.conditions, ...this.run.names.waits]) this.run.diagnostics.noteCheck(name)
     reportVacuousConditions(this.run, this.conditions, this.noDataSinceMs)
     if (this.actions.countWaits() > 0) this.run.diagnostics.countCheck('waits')
   }

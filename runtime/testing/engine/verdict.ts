@@ -33,6 +33,14 @@ import { describeFault, type Fault } from '#runtime/faults/kinds'
 import type { Explanation } from '#runtime/inspection/changes/types'
 import { formatCauses, formatFaults } from '#runtime/inspection/explanations/format'
 import type { ConflictingOperation, FaultPeriod } from '#runtime/inspection/trace/trace'
+import {
+  getCheckKey,
+  selectVoidWarnings,
+  toVoidReason,
+  type VoidProof,
+  voidsPass,
+  withoutVoidProof,
+} from './void-checks.ts'
 
 export type { DiagnosticKind, VerdictStatus }
 
@@ -149,7 +157,7 @@ export interface Harm extends Pick<DiagnosticFields, 'property' | 'object' | 'me
 
 /** A failure, a reason for an inconclusive verdict, or a warning. */
 export interface Diagnostic extends DiagnosticFields {
-  /** The ID of a warning. It is also set if the option `warnings` has turned the warning into a failure. */
+  /** The ID of a warning. It is also set if the warning has failed the test, or has made it inconclusive. */
   readonly id?: WarningId
   /**
    * When a command gave up waiting for `object`, in simulated milliseconds since power-on. The command may have deleted
@@ -193,6 +201,12 @@ export interface Warning extends Diagnostic {
    * @internal
    */
   readonly missingService?: string | undefined
+  /**
+   * Set if the warning proves that a check could not have failed in its run. A verdict lacks this field.
+   *
+   * @internal
+   */
+  readonly voidProof?: VoidProof | undefined
 }
 
 /** Something that must happen in at least one run of a test, such as a `sometimes` condition becoming true. */
@@ -238,6 +252,10 @@ export interface RunResult {
   readonly conditions: number
   /** The other sorts of check, such as `waits` and `assertions`. */
   readonly checks: readonly string[]
+  /** The `property` of each check that other runs may lack, such as the name of a condition. @internal */
+  readonly checkedProperties?: readonly string[]
+  /** Set if other tests have the other paths of the same model, so that the run proves no check void. @internal */
+  readonly defersVoidChecks?: true
   /** The generated faults that have acted. Together with the seed, they reproduce the run. */
   readonly faults: readonly Fault[]
   /** The positions of the `faults` that have met nothing, and are listed only because they may change the run's timing. */
@@ -279,6 +297,8 @@ export interface WarningAdvice {
   readonly why: string
   /** What to type or change. It follows `Fix: `, and so begins in lower case. */
   readonly fix: string
+  /** Whether the warning proves that a check could not have failed. See void-checks.ts. */
+  readonly isVoid?: boolean | undefined
 }
 
 /** `property` defaults to the ID. A test shows one warning for each property and object. */
@@ -298,14 +318,15 @@ interface JudgeOptions extends TestDiagnostics {
   readonly isSample?: boolean
   /**
    * Whether the results repeat only a part of a test that has more runs, as a replay does. The other runs may meet a
-   * requirement, so its warning does not fail the test at any level.
+   * requirement, so its warning does not fail the test at any level. They may also show that a check is not void.
    */
   readonly isExcerpt?: boolean
 }
 
 /**
  * Combines the runs of one test into its verdict. A failed run fails the test, and otherwise an inconclusive run makes
- * it inconclusive. A requirement needs to be met by only one run. A test whose runs checked nothing is inconclusive.
+ * it inconclusive. A requirement needs to be met by only one run. A test whose runs checked nothing is inconclusive,
+ * and so is one with a check that was void in all runs.
  */
 export function judge(
   results: readonly RunResult[],
@@ -355,16 +376,31 @@ export function judge(
   const levels = results[0]?.warningLevels
   // `addPolicyGuesses` has put the guesses about NetworkPolicies into each failure, so their warnings would repeat it.
   const relevant = warnings.filter(({ id }) => failures.length === 0 || parseWarningId(id).name !== 'guessed-peer')
-  const judged = addWarnings<Verdict>(verdict, keepFirstOfEachProblem(relevant), levels)
+  const isWholeTest = !isExcerpt && !results.some(({ defersVoidChecks }) => defersVoidChecks)
+  const voidChecks = isWholeTest && verdict.ok ? listVoidChecks(results) : []
+  const ordinary = keepFirstOfEachProblem(relevant).map(withoutVoidProof)
+  const judged = addWarnings<Verdict>(verdict, [...ordinary, ...voidChecks], levels)
   if (!isExcerpt) return judged
   // These warnings bypass `addWarnings`, which could turn them into failures.
-  const shown = requirementWarnings.filter(({ id }) => getWarningLevel(levels, id) !== 'off')
+  const shown = requirementWarnings.filter(({ id }) => getWarningLevel(levels, id) !== 'off').map(withoutVoidProof)
   return { ...judged, warnings: keepFirstOfEachProblem([...judged.warnings, ...mergeByMissingService(shown, levels)]) }
+}
+
+/** Lists the warnings that would make a test of just these runs inconclusive. */
+export const listVoidChecks = (results: readonly RunResult[]): Warning[] =>
+  selectVoidWarnings<Warning>(results).filter((warning) => voidsPass(warning, results[0]?.warningLevels))
+
+/** Makes the verdict of one replayed run inconclusive if a check was void both in it and in the `others`. */
+export function addVoidChecks(verdict: Verdict, replayed: RunResult, others: readonly RunResult[]): Verdict {
+  const suspects = new Set(listVoidChecks([replayed]).map(getCheckKey))
+  const confirmed = listVoidChecks([replayed, ...others]).filter((each) => suspects.has(getCheckKey(each)))
+  return verdict.ok ? addWarnings(verdict, confirmed, replayed.warningLevels) : verdict
 }
 
 /**
  * Returns the verdict with further warnings, each dropped, kept or made a failure, as the user's `levels` say. If the
- * test has failed anyway, none is made a failure, because it may only be a consequence.
+ * test has failed anyway, none is made a failure, because it may only be a consequence. A void check without a level
+ * makes a test inconclusive that would have passed.
  *
  * @param toFailure Adds the fields that the failures of this kind of verdict have.
  */
@@ -378,7 +414,9 @@ export function addWarnings<V extends Verdict>(
   const hasRealFailure = verdict.failures.some(({ id }) => id === undefined)
   const failures = [...verdict.failures]
   const warnings = [...verdict.warnings]
-  for (const warning of mergeByMissingService(added, levels)) {
+  const voidChecks = verdict.ok ? added.filter((warning) => voidsPass(warning, levels)) : []
+  const inconclusive = [...verdict.inconclusive, ...keepFirstOfEachProblem(voidChecks).map(toVoidReason)]
+  for (const warning of mergeByMissingService(added.map(withoutVoidProof), levels)) {
     const level = getWarningLevel(levels, warning.id)
     if (level === 'off') continue
     if (level === 'warn' || hasRealFailure) warnings.push(warning)
@@ -387,7 +425,9 @@ export function addWarnings<V extends Verdict>(
       failures.push(toFailure({ ...warning, details: [...warning.details, reason] }))
     }
   }
-  return { ...verdict, ...decideStatus(failures, verdict.inconclusive), failures, warnings }
+  const voidKeys = new Set(voidChecks.map(getCheckKey))
+  const others = warnings.filter((warning) => !voidKeys.has(getCheckKey(warning)))
+  return { ...verdict, ...decideStatus(failures, inconclusive), failures, inconclusive, warnings: others }
 }
 
 /** Lists the generated faults of a run that have taken effect. */
@@ -693,7 +733,7 @@ const NOTHING_CHECKED_DIAGNOSTIC = createDiagnostic({
 export const formatAdvice = ({ why, fix }: WarningAdvice): string[] => [why, `Fix: ${fix}`]
 
 /** Appends `why` and `fix` to the `details`, which every report prints below the message. */
-export const createWarning = ({ why, fix, details = [], ...input }: WarningInput): Warning => ({
+export const createWarning = ({ why, fix, isVoid, details = [], ...input }: WarningInput): Warning => ({
   ...createDiagnostic({
     kind: 'coverage',
     property: input.id,
@@ -701,6 +741,7 @@ export const createWarning = ({ why, fix, details = [], ...input }: WarningInput
     details: [...details, ...formatAdvice({ why, fix })],
   }),
   id: input.id,
+  ...(isVoid && { voidProof: { why, fix, evidence: details } }),
 })
 
 /** Returns a warning without its ID, for a case in which the same problem leaves the test without a result. */

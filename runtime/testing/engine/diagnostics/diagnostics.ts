@@ -34,6 +34,7 @@ export class Diagnostics {
   readonly reportedAsMissing = new Set<string>()
   private readonly cluster: Cluster
   private readonly checks = new Set<string>()
+  private readonly checkedProperties = new Set<string>()
   private readonly requirements: Requirement[] = []
   private readonly lists: Record<Outcome, Diagnostic[]> = { failed: [], inconclusive: [] }
   private readonly warnings: Warning[] = []
@@ -78,6 +79,16 @@ export class Diagnostics {
   }
 
   /**
+   * Records that the run makes the check whose warnings have this `property`. A run without the check then does not keep
+   * it from being void.
+   *
+   * @internal
+   */
+  noteCheck(property: string): void {
+    this.checkedProperties.add(property)
+  }
+
+  /**
    * Records a requirement that at least one run of the test must meet, such as that a `sometimes` has been true.
    *
    * @param problem The diagnostic to report if no run meets it, or undefined if this run has met it. A problem with an
@@ -110,6 +121,7 @@ export class Diagnostics {
       warnings: this.warnings,
       requirements: this.requirements,
       checks: [...this.checks],
+      checkedProperties: [...this.checkedProperties],
       ...(this.lookAhead && { lookAhead: this.lookAhead }),
     }
   }
