@@ -23,17 +23,14 @@ type Delay<Args> = (args: Args) => number
 const timeSchema = v.optional(
   v.lazy((time) => (typeof time === 'string' ? durationSchema : v.union([v.number(), v.function()]))),
 )
-const periodicOptionsSchema = closedObject(
-  {
-    round: timeSchema,
-    heartbeat: v.optional(durationSchema),
-    idleFor: timeSchema,
-    catchUpMs: v.optional(v.number()),
-    tickMs: v.optional(v.number()),
-    hasRandomPhase: v.optional(v.boolean()),
-  },
-  { roundMs: "write round: '30s'", heartbeatMs: "write heartbeat: '1s'", idleForMs: 'write idleFor' },
-)
+const periodicOptionsSchema = closedObject({
+  round: timeSchema,
+  heartbeat: v.optional(durationSchema),
+  idleFor: timeSchema,
+  catchUpMs: v.optional(v.number()),
+  tickMs: v.optional(v.number()),
+  hasRandomPhase: v.optional(v.boolean()),
+})
 
 /**
  * Marks a repeating timer whose ticks change nothing important, such as a heartbeat. The simulator may then skip its

@@ -1,5 +1,5 @@
 /**
- * The advice for a test that uses a member which `Cluster` does not have, such as an old spelling or a natural guess.
+ * The advice for a test that uses a member which `Cluster` does not have, but that a user may guess.
  * For example, `cluster.sleep` is answered with "To let time pass, write cluster.run('30s')". Such a piece of advice is
  * called a cure.
  */
@@ -32,12 +32,7 @@ export const CLUSTER_CURES: MemberCures = {
   ...toCures(['advance', 'sleep', 'tick', 'wait'], () => "To let time pass, write cluster.run('30s')."),
   ...toCures(['waitFor', 'waitUntil'], () => 'Write cluster.runUntil((c) => …).'),
   ...toCures(['close', 'destroy', 'dispose', 'stop'], () => 'A simulated cluster needs no cleanup. Remove the call.'),
-  object: "Write cluster.get('deployment', 'web'), with the namespace as { namespace: 'shop' }.",
   list: 'Write cluster.get(kind).',
-  state: 'Write cluster.actor(name).getSnapshot().value.',
-  explain: 'Write cluster.explainScheduling(pod), or cluster.why(name) for any object.',
-  addObserver: 'Subscribe to cluster.watch$(kind) or cluster.trace$, or use always in a scenario.',
-  profile: 'To say how an image behaves, use the cluster option images.',
   time: 'Write cluster.now, which is in milliseconds.',
 }
 

@@ -520,7 +520,7 @@ export class FaultInjector {
   }
 }
 
-const HANDLE_PROTOTYPE = refuseUnknownMembers({}, 'the handle of a fault', { cures: { end: 'Write stop().' } })
+const HANDLE_PROTOTYPE = refuseUnknownMembers({}, 'the handle of a fault')
 
 const TIMING_ADVICE =
   "To give a fault a start or a duration, use faults.inject, as in faults.inject({ kind: 'power', host: 'node-1', duration: '1m' })"
@@ -542,7 +542,7 @@ function parseMethodOptions(method: string, options: NamespaceOptions): Namespac
   return options.namespace === undefined ? {} : { namespace: options.namespace }
 }
 
-/** Also true for an old spelling of a selector, which the schema of the fault refuses with its cure. */
+/** Also true for a synonym of a selector's field, which the schema of the fault refuses with its cure. */
 const hasSelector = (value: unknown): boolean =>
   isRecord(value) && Object.keys(value).some((key) => key in selectorEntries || key in SELECTOR_CURES)
 

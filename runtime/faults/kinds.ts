@@ -117,10 +117,10 @@ export function getAllFaultFields(kind: FaultKind): v.ObjectEntries {
   return { ...fields, ...inPods?.fields }
 }
 
-const anchorSchema = closedObject(
-  { action: wholeNumberSchema(0), offset: v.optional(v.union([v.number(), durationSchema])) },
-  { offsetMs: "write offset: '5s'" },
-)
+const anchorSchema = closedObject({
+  action: wholeNumberSchema(0),
+  offset: v.optional(v.union([v.number(), durationSchema])),
+})
 
 const startSchema = v.lazy((start) => {
   if (typeof start !== 'object' || start === null) return durationSchema
@@ -154,7 +154,6 @@ export function parseFaultKind(name: unknown): FaultKind {
 const FIELD_CURES: Readonly<Record<string, string>> = {
   code: 'an HTTP status is "status", and an exit code is "exitCode"',
   labelSelector: "write pods: { labelSelector: 'app=web' }",
-  retryAfterMs: "write retryAfter: '5s'",
   fieldSelector: "write pods: { fieldSelector: 'spec.nodeName=node-1' }",
 }
 

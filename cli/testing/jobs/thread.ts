@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import { deserialize } from 'node:v8'
 import type { MessagePort } from 'node:worker_threads'
 import { LRUCache } from 'lru-cache'
+import { muteNotices } from '#runtime/inspection/redaction/log'
 import { SecretRedactor } from '#runtime/inspection/redaction/redact'
 import type { InputWatcher } from '../../input/input-watcher.ts'
 import { exportFilterState, withRedactor } from '../../output/filter.ts'
@@ -26,6 +27,7 @@ let inputWatcher: InputWatcher | undefined
 let hasFailed = false
 let isRunning = false
 
+muteNotices()
 showLookAheadProgress()
 
 process.on('uncaughtException', (error) => {

@@ -2,7 +2,7 @@
 import { findSimilarName } from '../base/nearest.ts'
 import { UsageError } from './usage-error.ts'
 
-/** What to write in place of a synonym or an old spelling, as sentences such as `Write cluster.get(kind, name).` */
+/** What to write in place of a natural guess, as sentences such as `Write cluster.get(kind, name).` */
 export type MemberCures = Readonly<Record<string, string>>
 
 const PROBED_NAMES = new Set([

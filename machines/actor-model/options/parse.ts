@@ -49,7 +49,6 @@ export const toGracePeriodSeconds = (period: DurationText): number => Math.ceil(
 
 /** The cures of `closedObject` for a test that has a limit in real time. */
 export const REAL_TIMEOUT_CURES = {
-  timeoutMs: "write realTimeout: '10m'",
   timeout: "write within: '2m' to limit a wait in simulated time, or realTimeout: '10m' for a limit in real time",
 }
 

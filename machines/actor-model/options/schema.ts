@@ -43,7 +43,7 @@ function requirePlainObject<S extends v.GenericSchema>(
 /**
  * An object without unknown keys. The error for such a key names a valid one that is similar, or a synonym.
  *
- * @param cures What to write in place of a synonym or an old spelling, such as `{ timeout: "write within: '2m'" }`.
+ * @param cures What to write in place of a natural guess, such as `{ timeout: "write within: '2m'" }`.
  *   Such a key is refused like any other.
  */
 export function closedObject<const E extends v.ObjectEntries>(

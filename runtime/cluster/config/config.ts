@@ -9,7 +9,7 @@ import {
   resolveClusterOptions,
   type SetupOptions,
 } from '#runtime/cluster-state/options/options'
-import { CLUSTER_OPTION_CURES, clusterOptionsSchema } from '#runtime/cluster-state/options/schema'
+import { clusterOptionsSchema } from '#runtime/cluster-state/options/schema'
 import { type CheckSettings, checkSettingsSchema, getCheckSettingsSchema } from './check-settings.ts'
 import { type WarningLevels, warningLevelsSchema } from './warnings.ts'
 
@@ -90,7 +90,7 @@ export function parseConfig(input: unknown): { values: ParsedConfig; application
       ...configSchema.entries,
       check: v.exactOptional(getCheckSettingsSchema(Object(input).check)),
     },
-    { ...CLUSTER_OPTION_CURES, ...PERMISSION_CURES },
+    PERMISSION_CURES,
   )
   const { check, warnings, $schema, ...options } = parseOptions(schema, input)
   const config = input as OrreryConfig

@@ -216,7 +216,6 @@ const TRAFFIC_CURES = {
   errors: 'Write failed.',
   failures: 'Write failed for their number, or outages for their times and reasons.',
   total: 'Write sent.',
-  end: 'Write stop().',
 }
 
 /**

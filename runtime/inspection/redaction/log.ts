@@ -14,10 +14,16 @@ export function printLog(values: readonly unknown[]): void {
 
 /** Options are validated again for each run of a test. */
 const printedNotices = new Set<string>()
+let areNoticesMuted = false
+
+/** For a thread that runs the tests of another, which has printed the same notices. */
+export function muteNotices(): void {
+  areNoticesMuted = true
+}
 
 /** Prints a remark that is about no particular test, once, to standard error. */
 export function printNotice(text: string): void {
-  if (printedNotices.has(text)) return
+  if (areNoticesMuted || printedNotices.has(text)) return
   printedNotices.add(text)
   // oxlint-disable-next-line no-restricted-globals -- The library has no other output, and no run can depend on it.
   console.warn(...filter([text]))

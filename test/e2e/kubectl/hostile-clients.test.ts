@@ -141,7 +141,7 @@ test('objects nest up to 10,000 levels', async () => {
 })
 
 test.each([
-  ['time', '{"advanceMs":60000}', 'advanceMs: unknown field; write'],
+  ['time', '{"advanceMs":60000}', 'advanceMs: unknown field; did you mean'],
   ['faults/stop', '{"ID":1}', 'ID: unknown field'],
   ['faults/list', '{"status":"active"}', 'status: unknown field'],
   ['snapshots/save', '{"name":"a","force":true}', 'force: unknown field'],

@@ -571,15 +571,7 @@ test.each<[string, (cluster: Cluster) => unknown, string]>([
     (c) => call(c.staticPods, 'remove', 'node-1', 'a', 'shop'),
     "{ namespace: 'shop' }",
   ],
-  ['end', (c) => call(c.faults.inject({ kind: 'fail-request' }), 'end'), 'stop()'],
   ['code', (c) => call(c.faults, 'inject', { kind: 'fail-request', code: 503 }), 'an HTTP status is "status"'],
-  ...['reset', 'delay', 'skew', 'fillDisk', 'freeDisk', 'zoneOutage', 'restoreZone'].map(
-    (method): [string, (cluster: Cluster) => unknown, string] => [
-      method,
-      (c) => call(c.faults, method),
-      'faults.inject',
-    ],
-  ),
 ])('%s is refused with its cure', (_, act, cure) => {
   expect(() => act(base.fork())).toThrow(cure)
 })

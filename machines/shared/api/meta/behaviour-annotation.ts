@@ -3,7 +3,7 @@ import * as v from 'valibot'
 import { isDuration } from '#actor-model/contract'
 import { hasCredentials } from '#base/credentials'
 import type { ContainerServedPort, ImageProfile } from '#protocol/workload'
-import { IMAGE_BEHAVIOUR_CURES, type ImageBehaviour, imageBehaviourSchema } from './image-behaviour.ts'
+import { type ImageBehaviour, imageBehaviourSchema } from './image-behaviour.ts'
 import { type Dependency, toImageProfile } from './image-profile.ts'
 import { parseQuantity } from './quantity.ts'
 
@@ -105,9 +105,7 @@ function findEntryError([key, text]: readonly [string, string]): string | undefi
 
 function describeUnknownKey(key: string): string {
   if (Object.hasOwn(imageBehaviourSchema.entries, key)) return `the key "${key}" works only in the option images`
-  if (!Object.hasOwn(IMAGE_BEHAVIOUR_CURES, key)) return `unknown key "${key}"`
-  // The values of an annotation have no quotes.
-  return `unknown key "${key}"; ${IMAGE_BEHAVIOUR_CURES[key]?.replaceAll("'", '')}`
+  return `unknown key "${key}"`
 }
 
 /** Describes the entries that `parseBehaviourAnnotation` ignores. */

@@ -29,19 +29,14 @@ import { cpuSchema, sizeSchema } from './quantity-schema.ts'
 const exitCodeSchema = wholeNumber(0, 255)
 const httpStatusSchema = wholeNumber(100, 599)
 
-const AFTER_CURES = { afterMs: "write after: '5s'" }
-
-const logEntrySchema = closedObject(
-  {
-    /** The time since the container started. */
-    after: durationSchema,
-    /** The raw output; complete lines end in a newline. */
-    text: stringSchema,
-    /** Default `'stdout'`. */
-    stream: v.exactOptional(oneOf(['stdout', 'stderr'])),
-  },
-  AFTER_CURES,
-)
+const logEntrySchema = closedObject({
+  /** The time since the container started. */
+  after: durationSchema,
+  /** The raw output; complete lines end in a newline. */
+  text: stringSchema,
+  /** Default `'stdout'`. */
+  stream: v.exactOptional(oneOf(['stdout', 'stderr'])),
+})
 
 const servedPortSchema = closedObject({
   /** The port number. */
@@ -57,18 +52,15 @@ const servedPortSchema = closedObject({
   ),
 })
 
-const healthChangeSchema = closedObject(
-  {
-    /** The time since the container started. */
-    after: durationSchema,
-    /**
-     * The container's health from then on. A `failing` container answers with HTTP 500, exit code 1 or gRPC's
-     * NOT_SERVING. An `unresponsive` container accepts connections but never responds.
-     */
-    is: oneOf(['healthy', 'failing', 'unresponsive', 'connection-refused']),
-  },
-  AFTER_CURES,
-)
+const healthChangeSchema = closedObject({
+  /** The time since the container started. */
+  after: durationSchema,
+  /**
+   * The container's health from then on. A `failing` container answers with HTTP 500, exit code 1 or gRPC's
+   * NOT_SERVING. An `unresponsive` container accepts connections but never responds.
+   */
+  is: oneOf(['healthy', 'failing', 'unresponsive', 'connection-refused']),
+})
 
 const createdObjectSchema = openObject<ApiObject & Readonly<Record<string, unknown>>>({
   apiVersion: stringOf('an API version such as "v1"'),
@@ -114,31 +106,28 @@ const dependencyUrlSchema = v.pipe(
   v.transform(removeCredentials),
 )
 
-const dependencySchema = closedObject(
-  {
-    /** A URL or `host:port`. `$(NAME)` stands for the container's environment variable. */
-    url: dependencyUrlSchema,
-    /**
-     * The paths on which the container makes this call, as globs (`*`, `?`) such as `['/orders*', '/ready']`. They
-     * apply to requests and to HTTP probes. By default, the container makes the call for every HTTP request except
-     * probes, and whenever a container that depends on it connects.
-     */
-    paths: v.exactOptional(listOf(stringOf('a path such as "/orders*"', (path) => /^[/*]/.test(path)))),
-    /**
-     * Whether the container also makes this call when it starts, and exits with 1 if the call fails. The default is
-     * true in a Job or an init container, and otherwise false.
-     */
-    atStart: v.exactOptional(booleanSchema),
-    /** How long the container waits for the call, including its DNS lookup. Default `'5s'`. */
-    timeout: v.exactOptional(
-      v.pipe(
-        durationSchema,
-        v.check((time) => toMilliseconds(time) > 0, 'must be greater than zero'),
-      ),
+const dependencySchema = closedObject({
+  /** A URL or `host:port`. `$(NAME)` stands for the container's environment variable. */
+  url: dependencyUrlSchema,
+  /**
+   * The paths on which the container makes this call, as globs (`*`, `?`) such as `['/orders*', '/ready']`. They
+   * apply to requests and to HTTP probes. By default, the container makes the call for every HTTP request except
+   * probes, and whenever a container that depends on it connects.
+   */
+  paths: v.exactOptional(listOf(stringOf('a path such as "/orders*"', (path) => /^[/*]/.test(path)))),
+  /**
+   * Whether the container also makes this call when it starts, and exits with 1 if the call fails. The default is
+   * true in a Job or an init container, and otherwise false.
+   */
+  atStart: v.exactOptional(booleanSchema),
+  /** How long the container waits for the call, including its DNS lookup. Default `'5s'`. */
+  timeout: v.exactOptional(
+    v.pipe(
+      durationSchema,
+      v.check((time) => toMilliseconds(time) > 0, 'must be greater than zero'),
     ),
-  },
-  { timeoutMs: "write timeout: '5s'" },
-)
+  ),
+})
 
 const programSchema = v.pipe(
   openObject<ProgramReference>({
@@ -160,187 +149,166 @@ const cpuTimeSchema = v.pipe(
 const notExitTime = expecting('a duration such as 5s, or "never"')
 const exitTimeSchema: v.GenericSchema<number | string> = v.union([v.literal('never'), durationSchema], notExitTime)
 
-/** What to write in place of a synonym or an old spelling of a key. */
-export const IMAGE_BEHAVIOUR_CURES: Readonly<Record<string, string>> = {
-  sizeBytes: "write size: '80M'",
-  pullMs: "write pullTime: '5s'",
-  startMs: "write startAfter: '2s'",
-  readyAfterMs: "write readyAfter: '45s'",
-  exits: "write exitAfter: '5s' and exitCode: 1, exitAfter: 'never', or oomAfter: '30s'",
-  code: 'write exitCode: 1',
-  oomKilled: "write oomAfter: '30s'",
-  onTerm: "write termAfter: '10s' and termCode: 143, or ignoresTerm: true",
-  memoryBytes: "write memory: '256Mi'",
-  diskBytes: "write disk: '2Gi'",
-  cpuMillis: "write cpu: '200m'",
-  requestMs: "write requestTime: '50ms'",
-  requestCpu: "write cpuPerRequest: '5ms'",
-  requestCpuMs: "write cpuPerRequest: '5ms'",
-}
-
-const fieldsSchema = closedObject(
-  {
-    /**
-     * The images that this entry describes, as a glob (`*`, `?`) such as `'shop/api'` or `'shop/api:v2*'`. It is
-     * matched against the image name in the pod spec and against the fully qualified name (`docker.io/library/…`), each
-     * with and without the tag.
-     */
-    image: stringOf('a pattern such as "shop/api:*"'),
-    /**
-     * Limits this entry to containers whose command line matches this glob, such as `'*migrate*'`. The command line is
-     * the command and its arguments, joined by spaces.
-     */
-    command: v.exactOptional(stringSchema),
-    /**
-     * A Node.js program, from `loadProgram`, that really runs in the container. The program then decides what the
-     * container serves and when it exits.
-     */
-    program: v.exactOptional(programSchema),
-    /**
-     * Marks the container as a fake that only helps the test, such as a fake database. The simulator then does not aim
-     * faults at it or power off its node, but calls to it can still fail. Default false.
-     */
-    standIn: v.exactOptional(booleanSchema),
-    /**
-     * The size of the image, such as `'80M'`. A pulled image takes up this much of the node's disk, and the default of
-     * `pullTime` depends on it.
-     */
-    size: v.exactOptional(sizeSchema),
-    /** How long a pull takes. */
-    pullTime: v.exactOptional(durationSchema),
-    /**
-     * The registry's response to a pull: `missing` is 404, `private` 401, `denied` 403 and `broken` 500; `refused` and
-     * `unknown host` are connection and DNS errors; `flaky` returns 404 twice and then succeeds. Default `'available'`.
-     * A `private` image is available to a pod that has a pull secret for its registry.
-     */
-    pull: v.exactOptional(oneOf(IMAGE_PULL_OUTCOMES)),
-    /** The image is already on the node and needs no pull. */
-    preloaded: v.exactOptional(booleanSchema),
-    /** The user in the image configuration, as a UID or a name. Checked by `runAsNonRoot`. */
-    user: v.exactOptional(v.union([wholeNumber(0), stringSchema], expecting('a UID or a name'))),
-    /**
-     * The image's entrypoint, as a command and its arguments. The simulated shell runs it if the pod specifies no
-     * command.
-     */
-    entrypoint: v.exactOptional(listOf(stringSchema)),
-    /** Marks a base image that contains only common shell tools; any other command fails to start. */
-    toolsOnly: v.exactOptional(booleanSchema),
-    /** How much longer than usual the container takes to reach the state Running. Default 0. */
-    startAfter: v.exactOptional(durationSchema),
-    /**
-     * How long the application takes to start up. Until then, the container refuses connections and fails exec probes.
-     * Default `'50ms'`.
-     */
-    readyAfter: v.exactOptional(durationSchema),
-    /**
-     * The time from the container's start to its exit, or `'never'`. The default is `'2s'` if you set `exitCode`, and
-     * also in a Job, an init container or a pod that is meant to run once. Otherwise it is `'never'`.
-     */
-    exitAfter: v.exactOptional(exitTimeSchema),
-    /** The code with which the container exits by itself. Default 0. */
-    exitCode: v.exactOptional(exitCodeSchema),
-    /** The time from the container's start until it is OOM-killed, as with a memory leak. */
-    oomAfter: v.exactOptional(durationSchema),
-    /** The time from SIGTERM to the exit. Default `'10ms'`. */
-    termAfter: v.exactOptional(durationSchema),
-    /**
-     * The code with which the container exits after SIGTERM. The default is 143 for a container that would have
-     * finished by itself, such as one in a Job or one with `exitAfter`. Otherwise it is 0.
-     */
-    termCode: v.exactOptional(exitCodeSchema),
-    /**
-     * Whether the container ignores SIGTERM, and so is killed at the end of its grace period. With `false`, it exits
-     * after `termAfter`, even if a later entry of `images` or its own shell script would ignore the signal.
-     */
-    ignoresTerm: v.exactOptional(booleanSchema),
-    /**
-     * Whether the container refuses new connections between SIGTERM and its exit, as after `server.close()` in Node.js.
-     * Requests in progress continue. With `'if-termAfter'`, it refuses them only if an image description sets
-     * `termAfter`, `termCode` or `ignoresTerm: false`. The default is false, but `'if-termAfter'` in `orrery check`.
-     */
-    closesOnTerm: v.exactOptional(
-      v.union([v.boolean(), v.literal('if-termAfter')], expecting('true, false or "if-termAfter"')),
-    ),
-    /**
-     * The time from the container's start until it begins to fail. It then answers requests and probes with HTTP 500,
-     * exit code 1 or gRPC's NOT_SERVING.
-     */
-    failsAfter: v.exactOptional(durationSchema),
-    /**
-     * The time from the container's start until it hangs. It then still accepts connections, but no longer responds.
-     */
-    hangsAfter: v.exactOptional(durationSchema),
-    /** The time from the container's start until it refuses connections. */
-    refusesAfter: v.exactOptional(durationSchema),
-    /**
-     * The time from the container's start until it is healthy again after `failsAfter`, `hangsAfter` or `refusesAfter`.
-     */
-    recoversAfter: v.exactOptional(durationSchema),
-    /**
-     * A list of changes of the container's health, such as `[{ after: '1m', is: 'failing' }, { after: '2m', is:
-     * 'healthy' }]`. The last entry whose time has passed applies. Use it in place of `failsAfter` and similar fields
-     * if the container fails more than once.
-     */
-    health: v.exactOptional(listOf(healthChangeSchema)),
-    /** A line that the container writes to its log when it starts. */
-    log: v.exactOptional(stringSchema),
-    /**
-     * What the container writes to its log and when, as a list of `{ after, text, stream }`. Use it in place of `log`
-     * for later output, or for stderr.
-     */
-    logs: v.exactOptional(
-      listOf(logEntrySchema, 'expected a list of { after, text }; for one line, write log: "listening"'),
-    ),
-    /**
-     * The ports on which the container listens, with the HTTP statuses that it returns. If you set this, all other
-     * ports refuse connections.
-     */
-    serves: v.exactOptional(listOf(servedPortSchema)),
-    /**
-     * Whether a `kubectl` command in the container is assumed to succeed when its result may depend on objects that the
-     * simulated cluster lacks. A command that is denied permission still fails. The default is false, but true in
-     * `orrery check`.
-     */
-    assumesPartialCluster: v.exactOptional(booleanSchema),
-    /**
-     * Memory usage while the container runs, such as `'256Mi'`. If this exceeds the container's memory limit, the
-     * container is OOM-killed.
-     */
-    memory: v.exactOptional(sizeSchema),
-    /** How much the container writes to its root file system, such as `'2Gi'`. This uses up ephemeral storage. */
-    disk: v.exactOptional(sizeSchema),
-    /** CPU usage while the container runs, such as `'200m'`. */
-    cpu: v.exactOptional(cpuSchema),
-    /** How long one HTTP request takes, except for the kubelet's probes. Default `'1ms'`. */
-    requestTime: v.exactOptional(durationSchema),
-    /**
-     * The CPU time that one HTTP request needs, such as `'5ms'`. Requests then queue up when they need more CPU than
-     * the container's limit or its share of the node allows. HTTP probes need no CPU, but wait in the same queue.
-     * Default: none.
-     */
-    cpuPerRequest: v.exactOptional(cpuTimeSchema),
-    /**
-     * The services that the container calls, in order, before it answers a request, such as
-     * `['http://api/orders', { url: '$(DATABASE_URL)' }]`. If a call fails, the container answers with 503. A call to
-     * an `http:` URL must get a status below 500. For any other URL, or for `host:port`, the container only has to
-     * connect. `[]` says that the container calls nothing. An entry cannot have both `dependsOn` and `program`.
-     */
-    dependsOn: v.exactOptional(
-      listOf(stringOr(dependencyUrlSchema, dependencySchema), 'expected a list, such as ["http://api"]'),
-    ),
-    /**
-     * Kubernetes objects that the container creates when it starts, unless they exist already. If a Secret or ConfigMap
-     * exists, the container fills in its missing or empty keys. The default namespace is the pod's.
-     */
-    creates: v.exactOptional(listOf(createdObjectSchema)),
-    /**
-     * Labels that the container sets on its own pod when it starts, such as `{ role: 'leader' }`. Every replica sets
-     * them.
-     */
-    labels: v.exactOptional(mapOf(v.pipe(stringSchema, v.regex(/^[\w.-]{0,63}$/, 'must be a label value')))),
-  },
-  IMAGE_BEHAVIOUR_CURES,
-)
+const fieldsSchema = closedObject({
+  /**
+   * The images that this entry describes, as a glob (`*`, `?`) such as `'shop/api'` or `'shop/api:v2*'`. It is
+   * matched against the image name in the pod spec and against the fully qualified name (`docker.io/library/…`), each
+   * with and without the tag.
+   */
+  image: stringOf('a pattern such as "shop/api:*"'),
+  /**
+   * Limits this entry to containers whose command line matches this glob, such as `'*migrate*'`. The command line is
+   * the command and its arguments, joined by spaces.
+   */
+  command: v.exactOptional(stringSchema),
+  /**
+   * A Node.js program, from `loadProgram`, that really runs in the container. The program then decides what the
+   * container serves and when it exits.
+   */
+  program: v.exactOptional(programSchema),
+  /**
+   * Marks the container as a fake that only helps the test, such as a fake database. The simulator then does not aim
+   * faults at it or power off its node, but calls to it can still fail. Default false.
+   */
+  standIn: v.exactOptional(booleanSchema),
+  /**
+   * The size of the image, such as `'80M'`. A pulled image takes up this much of the node's disk, and the default of
+   * `pullTime` depends on it.
+   */
+  size: v.exactOptional(sizeSchema),
+  /** How long a pull takes. */
+  pullTime: v.exactOptional(durationSchema),
+  /**
+   * The registry's response to a pull: `missing` is 404, `private` 401, `denied` 403 and `broken` 500; `refused` and
+   * `unknown host` are connection and DNS errors; `flaky` returns 404 twice and then succeeds. Default `'available'`.
+   * A `private` image is available to a pod that has a pull secret for its registry.
+   */
+  pull: v.exactOptional(oneOf(IMAGE_PULL_OUTCOMES)),
+  /** The image is already on the node and needs no pull. */
+  preloaded: v.exactOptional(booleanSchema),
+  /** The user in the image configuration, as a UID or a name. Checked by `runAsNonRoot`. */
+  user: v.exactOptional(v.union([wholeNumber(0), stringSchema], expecting('a UID or a name'))),
+  /**
+   * The image's entrypoint, as a command and its arguments. The simulated shell runs it if the pod specifies no
+   * command.
+   */
+  entrypoint: v.exactOptional(listOf(stringSchema)),
+  /** Marks a base image that contains only common shell tools; any other command fails to start. */
+  toolsOnly: v.exactOptional(booleanSchema),
+  /** How much longer than usual the container takes to reach the state Running. Default 0. */
+  startAfter: v.exactOptional(durationSchema),
+  /**
+   * How long the application takes to start up. Until then, the container refuses connections and fails exec probes.
+   * Default `'50ms'`.
+   */
+  readyAfter: v.exactOptional(durationSchema),
+  /**
+   * The time from the container's start to its exit, or `'never'`. The default is `'2s'` if you set `exitCode`, and
+   * also in a Job, an init container or a pod that is meant to run once. Otherwise it is `'never'`.
+   */
+  exitAfter: v.exactOptional(exitTimeSchema),
+  /** The code with which the container exits by itself. Default 0. */
+  exitCode: v.exactOptional(exitCodeSchema),
+  /** The time from the container's start until it is OOM-killed, as with a memory leak. */
+  oomAfter: v.exactOptional(durationSchema),
+  /** The time from SIGTERM to the exit. Default `'10ms'`. */
+  termAfter: v.exactOptional(durationSchema),
+  /**
+   * The code with which the container exits after SIGTERM. The default is 143 for a container that would have
+   * finished by itself, such as one in a Job or one with `exitAfter`. Otherwise it is 0.
+   */
+  termCode: v.exactOptional(exitCodeSchema),
+  /**
+   * Whether the container ignores SIGTERM, and so is killed at the end of its grace period. With `false`, it exits
+   * after `termAfter`, even if a later entry of `images` or its own shell script would ignore the signal.
+   */
+  ignoresTerm: v.exactOptional(booleanSchema),
+  /**
+   * Whether the container refuses new connections between SIGTERM and its exit, as after `server.close()` in Node.js.
+   * Requests in progress continue. With `'if-termAfter'`, it refuses them only if an image description sets
+   * `termAfter`, `termCode` or `ignoresTerm: false`. The default is false, but `'if-termAfter'` in `orrery check`.
+   */
+  closesOnTerm: v.exactOptional(
+    v.union([v.boolean(), v.literal('if-termAfter')], expecting('true, false or "if-termAfter"')),
+  ),
+  /**
+   * The time from the container's start until it begins to fail. It then answers requests and probes with HTTP 500,
+   * exit code 1 or gRPC's NOT_SERVING.
+   */
+  failsAfter: v.exactOptional(durationSchema),
+  /**
+   * The time from the container's start until it hangs. It then still accepts connections, but no longer responds.
+   */
+  hangsAfter: v.exactOptional(durationSchema),
+  /** The time from the container's start until it refuses connections. */
+  refusesAfter: v.exactOptional(durationSchema),
+  /**
+   * The time from the container's start until it is healthy again after `failsAfter`, `hangsAfter` or `refusesAfter`.
+   */
+  recoversAfter: v.exactOptional(durationSchema),
+  /**
+   * A list of changes of the container's health, such as `[{ after: '1m', is: 'failing' }, { after: '2m', is:
+   * 'healthy' }]`. The last entry whose time has passed applies. Use it in place of `failsAfter` and similar fields
+   * if the container fails more than once.
+   */
+  health: v.exactOptional(listOf(healthChangeSchema)),
+  /** A line that the container writes to its log when it starts. */
+  log: v.exactOptional(stringSchema),
+  /**
+   * What the container writes to its log and when, as a list of `{ after, text, stream }`. Use it in place of `log`
+   * for later output, or for stderr.
+   */
+  logs: v.exactOptional(
+    listOf(logEntrySchema, 'expected a list of { after, text }; for one line, write log: "listening"'),
+  ),
+  /**
+   * The ports on which the container listens, with the HTTP statuses that it returns. If you set this, all other
+   * ports refuse connections.
+   */
+  serves: v.exactOptional(listOf(servedPortSchema)),
+  /**
+   * Whether a `kubectl` command in the container is assumed to succeed when its result may depend on objects that the
+   * simulated cluster lacks. A command that is denied permission still fails. The default is false, but true in
+   * `orrery check`.
+   */
+  assumesPartialCluster: v.exactOptional(booleanSchema),
+  /**
+   * Memory usage while the container runs, such as `'256Mi'`. If this exceeds the container's memory limit, the
+   * container is OOM-killed.
+   */
+  memory: v.exactOptional(sizeSchema),
+  /** How much the container writes to its root file system, such as `'2Gi'`. This uses up ephemeral storage. */
+  disk: v.exactOptional(sizeSchema),
+  /** CPU usage while the container runs, such as `'200m'`. */
+  cpu: v.exactOptional(cpuSchema),
+  /** How long one HTTP request takes, except for the kubelet's probes. Default `'1ms'`. */
+  requestTime: v.exactOptional(durationSchema),
+  /**
+   * The CPU time that one HTTP request needs, such as `'5ms'`. Requests then queue up when they need more CPU than
+   * the container's limit or its share of the node allows. HTTP probes need no CPU, but wait in the same queue.
+   * Default: none.
+   */
+  cpuPerRequest: v.exactOptional(cpuTimeSchema),
+  /**
+   * The services that the container calls, in order, before it answers a request, such as
+   * `['http://api/orders', { url: '$(DATABASE_URL)' }]`. If a call fails, the container answers with 503. A call to
+   * an `http:` URL must get a status below 500. For any other URL, or for `host:port`, the container only has to
+   * connect. `[]` says that the container calls nothing. An entry cannot have both `dependsOn` and `program`.
+   */
+  dependsOn: v.exactOptional(
+    listOf(stringOr(dependencyUrlSchema, dependencySchema), 'expected a list, such as ["http://api"]'),
+  ),
+  /**
+   * Kubernetes objects that the container creates when it starts, unless they exist already. If a Secret or ConfigMap
+   * exists, the container fills in its missing or empty keys. The default namespace is the pod's.
+   */
+  creates: v.exactOptional(listOf(createdObjectSchema)),
+  /**
+   * Labels that the container sets on its own pod when it starts, such as `{ role: 'leader' }`. Every replica sets
+   * them.
+   */
+  labels: v.exactOptional(mapOf(v.pipe(stringSchema, v.regex(/^[\w.-]{0,63}$/, 'must be a label value')))),
+})
 
 /**
  * An image description: one entry of the cluster option `images`. The simulator does not run images, so the entry says
