@@ -28,8 +28,6 @@ const CONFIG = {
   'table-column-style': false,
   // A block without a language quotes output.
   'fenced-code-language': false,
-  // A changeset has front matter and no heading.
-  'first-line-heading': { front_matter_title: '^---' },
 }
 
 const findTokens = (tokens: readonly Token[], type: string): Token[] =>

@@ -21,7 +21,5 @@ export function listFiles(directory: string, { recursive = true } = {}): string[
 export const listProjectFiles = (): string[] => [
   ...listFiles('.', { recursive: false }),
   ...['.ci', '.ci/stryker', '.ci/tools'].flatMap((directory) => listFiles(directory, { recursive: false })),
-  ...['.changeset', '.github', 'cli', 'docs', 'machines', 'runtime', 'test'].flatMap((directory) =>
-    listFiles(directory),
-  ),
+  ...['.github', 'cli', 'docs', 'machines', 'runtime', 'test'].flatMap((directory) => listFiles(directory)),
 ]
