@@ -73,15 +73,12 @@ const capacityWithDefaults = (defaults: Readonly<Record<string, string>>) =>
   )
 
 const latencyWithDefaults = ({ baseMs, jitterMs }: Latency) =>
-  closedObject(
-    {
-      /** The shortest time that a message takes. */
-      base: v.optional(millisecondsSchema, baseMs),
-      /** The longest random delay that is added to `base`. */
-      jitter: v.optional(millisecondsSchema, jitterMs),
-    },
-    { baseMs: "write base: '5ms'", jitterMs: "write jitter: '2ms'" },
-  )
+  closedObject({
+    /** The shortest time that a message takes. */
+    base: v.optional(millisecondsSchema, baseMs),
+    /** The longest random delay that is added to `base`. */
+    jitter: v.optional(millisecondsSchema, jitterMs),
+  })
 
 const hostPairSchema = stringOf('two hosts such as "node-1>cp-1"', (pair) => /^[^>\s]+>[^>\s]+$/.test(pair))
 
@@ -140,15 +137,12 @@ const serviceCidrSchema = stringOf('an IPv4 range from /12 to /29, such as 10.0.
 })
 
 const PROVIDER_NAMES = Object.keys(cloudProviders) as CloudProviderName[]
-const spotSchema = closedObject(
-  {
-    notice: durationSchema,
-    onNotice: v.optional(oneOf(['drain', 'shutdown'])),
-    labels: v.optional(labelsSchema),
-    taints: v.optional(listOf(openObject())),
-  },
-  { noticeMs: "write notice: '2m'" },
-)
+const spotSchema = closedObject({
+  notice: durationSchema,
+  onNotice: v.optional(oneOf(['drain', 'shutdown'])),
+  labels: v.optional(labelsSchema),
+  taints: v.optional(listOf(openObject())),
+})
 const cloudProviderSchema = openObject<CloudProvider>({
   name: stringOf('a name'),
   zones: v.pipe(listOf(stringOf('a zone')), v.minLength(1, expecting('at least one zone'))),
@@ -215,13 +209,6 @@ const manifestsSchema = v.custom<ManifestsOrPaths>(
   (value) => typeof value === 'string' || (typeof value === 'object' && value !== null),
   expecting("a path such as 'k8s/', a list of paths, YAML text or objects"),
 )
-
-/** What to write in place of an old spelling of an option. */
-export const CLUSTER_OPTION_CURES = {
-  diskMs: "write diskTime: '1ms'",
-  bootMs: "write bootTime: '2s'",
-  epochMs: "write epoch: '2026-01-01T00:00:00Z'",
-}
 
 /** Defaults that depend on other options are in `options.ts`, and rules that involve several in `conflicts.ts`. */
 const clusterFieldsSchema = closedObject({
@@ -465,7 +452,7 @@ const clusterFieldsSchema = closedObject({
   permitPlugins: v.optional(listOf(machineSchema), []),
 })
 
-export const clusterOptionsSchema = closedObject(clusterFieldsSchema.entries, CLUSTER_OPTION_CURES)
+export const clusterOptionsSchema = closedObject(clusterFieldsSchema.entries)
 
 /**
  * The object that has called for each add-on that the simulator turned on. It is no option, but it travels with the
