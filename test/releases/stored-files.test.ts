@@ -160,6 +160,8 @@ describe.each(readdirSync(beside('files')))('the files of %s', (release) => {
     expect(cluster.get('persistentvolumeclaims', 'data-db-0')?.status?.phase).toBe('Bound')
     expect(cluster.pod('db-0').object?.status?.containerStatuses).toMatchObject([{ restartCount: 1, ready: true }])
     expect(cluster.exec('db-0', 'cat /data/rows/1').stdout).toBe('first row\n')
+    const ignored = readFileSync(join(dataDir, '.gitignore'), 'utf8').split('\n')
+    expect(ignored).toEqual(expect.arrayContaining(readdirSync(dataDir).map((file) => `/${file}`)))
   })
 
   test('the config file has all its settings', async () => {

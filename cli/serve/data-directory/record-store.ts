@@ -10,6 +10,7 @@ import { getErrorMessage } from '#actor-model/base/error-message'
 import { InvalidInputError } from '../../common/errors.ts'
 import { loadOptionalPeer } from '../../common/optional-peers.ts'
 import { createOutputFolder } from '../../output/files.ts'
+import { ignoreInFolder } from '../../output/git-ignore.ts'
 import { resolveOutputPath } from '../../output/links.ts'
 import { lockDirectory } from './lock.ts'
 
@@ -70,7 +71,8 @@ export class RecordStore {
   }
 
   /**
-   * Locks and reads a directory, creating it if necessary. An existing one is not modified before the first commit.
+   * Locks and reads a directory, creating it if necessary. It makes Git ignore the directory's files, and does not
+   * modify existing ones before the first commit.
    *
    * @throws {InvalidInputError} When `lmdb` is not installed, or the directory is locked, corrupt, of another format or
    *   not writable.
@@ -87,8 +89,14 @@ export class RecordStore {
       const store = new RecordStore(path, unlock)
       const has = (file: string): boolean => fs.existsSync(join(path, file))
       const isNew = !has(DATABASE_FILE) && (!has(FORMAT_FILE) || has(NEW_DATABASE_FILE))
+      const records = isNew ? new Map() : store.read()
+      // The directory may also hold files of the user's.
+      ignoreInFolder(
+        path,
+        WRITTEN_FILES.map((file) => `/${file}`),
+      )
       if (isNew) await store.create()
-      return { store, records: isNew ? new Map() : store.read() }
+      return { store, records }
     } catch (error) {
       unlock?.()
       if (error instanceof InvalidInputError) throw error
