@@ -7,8 +7,10 @@ import { existsSync, linkSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
+import { listTextSecrets } from '#machines/kubectl/secret-data'
 import type { ExternalOperation, RecordedExternalOperation } from '#runtime/actor-system/actor-system'
 import type { HelmOutput } from '#runtime/cluster/helm/program'
+import { getOutputRedactor } from '../output/filter.ts'
 import type { Answer } from './answers.ts'
 import { openPlanFolder } from './plan-folder.ts'
 
@@ -91,6 +93,8 @@ export const listRecordedPlans = (operations: readonly RecordedExternalOperation
 export function adoptRecordedPlans(operations: readonly RecordedExternalOperation[]): void {
   for (const plan of listRecordedPlans(operations)) {
     if (!v.is(planSchema, plan)) continue
+    // The recorded failure may quote the output of `helm template`.
+    for (const secret of listTextSecrets(plan.output.stdout)) getOutputRedactor().learnObject(secret)
     const text = JSON.stringify(plan)
     findOrCreatePlan(
       plan,

@@ -181,7 +181,7 @@ export function listSentSecrets(command: KubectlCommand): ApiObject[] {
   const paths = listSecretFlags(invocation).filter(({ isPath }) => isPath)
   const given = [...inline, ...paths].flatMap(({ secretData, isPath, value }) => {
     const texts = isPath ? readTexts(command, value) : [value]
-    if (secretData === 'manifests') return texts.flatMap(parseSecretDocuments).flatMap(listManifestSecrets)
+    if (secretData === 'manifests') return texts.flatMap(listTextSecrets)
     if (secretData === 'patch') return texts.map(tryParse).flatMap(listBodySecrets)
     if (secretData === 'content') return texts.map((text) => toSecret('stringData', 'value', text))
     const pairs = isPath ? texts.flatMap((text) => text.match(/^[^#=\n]+=.*/gm) ?? []) : texts
@@ -203,13 +203,18 @@ function readTexts({ stdin = '', files = {} }: KubectlCommandLine, source: strin
   return typeof content === 'string' ? [content] : Object.values(content)
 }
 
-const parseSecretDocuments = (text: string): unknown[] =>
-  text
-    .split(/^---(?=\s)/m)
-    .filter((document) => SECRET_KIND.test(document))
-    .map(tryParse)
+/** Whether a text of YAML or JSON may define a Secret. */
+export const hasSecretManifest = (text: string): boolean => SECRET_KIND.test(text)
 
-function tryParse(text: string): unknown {
+/** Joining the parts with `---` gives the text again. */
+export const splitDocuments = (text: string): string[] => text.split(/^---(?=\s)/m)
+
+/** Returns the data of the Secrets in a text of manifests, as Secrets without names. */
+export const listTextSecrets = (text: string): ApiObject[] =>
+  splitDocuments(text).filter(hasSecretManifest).map(tryParse).flatMap(listManifestSecrets)
+
+/** Parses a manifest or a patch. Returns undefined if it is invalid. */
+export function tryParse(text: string): unknown {
   // Serializing rejects an alias that contains itself. The command reports a syntax error, which quotes nothing.
   return tryCall(() => JSON.parse(isJson(text) ? text : JSON.stringify(parseYamlInput(text, { version: '1.1' }))))
 }

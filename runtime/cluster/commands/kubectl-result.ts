@@ -87,6 +87,12 @@ export function formatCommandFailure(title: string, result: KubectlResult): stri
   return [`${title} ended with ${exitCode}: ${[...lines].join('\n')}`, ...details].join('\n  ')
 }
 
+/** Keeps fields readable, but out of what Node.js prints for an error that ends a script or a `node:test` case. */
+export function hideFields<T extends object>(target: T, fields: readonly (keyof T)[]): T {
+  for (const field of fields) Object.defineProperty(target, field, { enumerable: false })
+  return target
+}
+
 /**
  * Thrown when a kubectl command exits with a non-zero code. If you expect the command to fail, call `kubectl.attempt`,
  * which does not throw. To tell errors apart, use functions such as `isNotFound` and `isConflict`, and not the message.
@@ -122,6 +128,11 @@ export class KubectlError extends Error {
     this.stderr = result.stderr
     this.reason = result.reason ?? 'CommandFailed'
     this.status = result.status
+    const json = JSON.stringify(result)
+    if (redact(json) === json) return
+    hideFields(this, ['result', 'stderr', 'status', 'blocker'])
+    // Node.js prints a `cause` in any case.
+    if (this.cause !== undefined) Object.assign(this, { cause: hideFields({ ...this.cause }, ['message', 'status']) })
   }
 
   /**

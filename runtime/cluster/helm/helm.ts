@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { checkArguments } from '#actor-model/options/arguments'
 import { refuseUnknownMembers } from '#actor-model/options/members'
 import { expecting } from '#actor-model/options/schema'
-import { listBodySecrets } from '#machines/kubectl/secret-data'
+import { listBodySecrets, listTextSecrets } from '#machines/kubectl/secret-data'
 import { pauseScriptReads, rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
 import { getRedactor } from '#runtime/inspection/redaction/cluster-redactor'
 import { addFacts } from '../commands/command-retry.ts'
@@ -92,6 +92,8 @@ function execute(cluster: HelmTarget, line: CommandLine): Execution {
   const command = parseHelmCommand(argv, program.getMajorVersion(), namespace)
   if (command === undefined) {
     const output = cluster.transports.helm.read(cluster, toReadArguments(argv, namespace))
+    // The cluster never stores what `helm template` renders, but a failed assertion may quote it.
+    learnObjects(cluster, listTextSecrets(output.stdout))
     const failures = [{ reason: 'CommandFailed', message: output.stderr.trimEnd() }]
     return { title, result: toResult({ ...output, warnings: [], failures }) }
   }

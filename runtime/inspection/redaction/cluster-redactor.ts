@@ -60,10 +60,22 @@ export function learnCluster(redactor: SecretRedactor, { system, options }: Clus
 
 /** Learns what a script sends, which may never be stored. A recording has these operations too. */
 export function learnOperation(redactor: SecretRedactor, operation: ExternalOperation): void {
-  if (operation.op === 'spawn' && ['kubectl', 'kubectl-apply'].includes(operation.machine))
-    learnCommand(redactor, (operation.input as KubectlInput).command)
-  if (operation.op === 'call' && operation.event.type === 'api.request')
-    for (const secret of listRequestSecrets(operation.event as ApiRequest)) redactor.learnObject(secret)
+  const command = findKubectlCommand(operation)
+  if (command !== undefined) learnCommand(redactor, command)
+  else for (const secret of listOperationSecrets(operation)) redactor.learnObject(secret)
+}
+
+export function findKubectlCommand(operation: ExternalOperation): KubectlCommand | undefined {
+  const isKubectl = operation.op === 'spawn' && ['kubectl', 'kubectl-apply'].includes(operation.machine)
+  return isKubectl ? (operation.input as KubectlInput).command : undefined
+}
+
+/** Returns the Secret data and the credentials that a command or a request sends, as Secrets without names. */
+export function listOperationSecrets(operation: ExternalOperation): ApiObject[] {
+  const command = findKubectlCommand(operation)
+  if (command !== undefined) return listSentSecrets(command)
+  const isRequest = operation.op === 'call' && operation.event.type === 'api.request'
+  return isRequest ? listRequestSecrets(operation.event as ApiRequest) : []
 }
 
 const SECRET_TOPIC = 'actor-secret'

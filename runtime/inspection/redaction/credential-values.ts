@@ -147,6 +147,21 @@ export function listJsonCredentials(text: string): string[] {
   return tryCall(() => listCredentials(JSON.parse(text))) ?? []
 }
 
+/** A name and its value in YAML, TOML, a properties or env file, or a connection string. */
+const NAMED_VALUE = /(?<![\w.-])([\w.-]+)["']?[ \t]*[:=][ \t]*(?=("[^"\n]*"|'[^'\n]*'|[^\s;]+))/g
+/** A variable, a command substitution, a template, or the start of a nested value. */
+const NOT_A_LITERAL = /^(\$[({A-Z_]|[{[])/
+
+/** Lists the credentials that a configuration file or a connection string assigns, as in `Server=db;Password=abc`. */
+export function listAssignedCredentials(text: string): string[] {
+  return [...text.matchAll(NAMED_VALUE)].flatMap(([, name = '', written = '']) => {
+    const value = written.replace(/^(["'])(.*)\1$/, '$2')
+    // In a file, a bare `key` is mostly that of a map, and `auth` the name of a method.
+    if (!isCredentialName(name) || (/^(auth|keys?)$/i.test(name) && ORDINARY_WORD.test(value))) return []
+    return !NOT_A_LITERAL.test(value) && isCredentialValue(name, value) ? [value] : []
+  })
+}
+
 interface ReleaseSpec {
   readonly values?: unknown
   readonly source?: { readonly helm?: Readonly<Partial<Record<'values' | 'valuesObject' | 'parameters', unknown>>> }

@@ -20,7 +20,7 @@ import { isRecord } from '#base/collections/records'
 import { MIN_INDEXED_LENGTH, SubstringIndex, type TextRange } from '#base/collections/substring-index'
 import { encodeBase64 } from '#base/encoding/base64'
 import type { ApiObject } from '#protocol/objects'
-import { listInlineCredentials, listJsonCredentials } from './credential-values.ts'
+import { listAssignedCredentials, listInlineCredentials, listJsonCredentials } from './credential-values.ts'
 import { listEmbeddedBase64, listEncodings, listHostForms } from './encodings.ts'
 import { findSettingValues, formatSetting, isOrdinaryWord, isPortSetting } from './ordinary-settings.ts'
 import { isApplication, listPublicNames } from './public-names.ts'
@@ -175,7 +175,8 @@ export class SecretRedactor {
     this.learned.add(encoded)
     this.addValue(encoded)
     // A program parses a URL or a document, and may print the credential alone.
-    for (const part of [text, ...listUrlPasswords(text), ...listJsonCredentials(text)]) this.addEncodings(part)
+    const credentials = [...listUrlPasswords(text), ...listJsonCredentials(text), ...listAssignedCredentials(text)]
+    for (const part of new Set([text, ...credentials])) this.addEncodings(part)
   }
 
   private addEncodings(text: string): void {
@@ -191,7 +192,7 @@ export class SecretRedactor {
     if (!text.trim().includes('\n')) for (const form of listEmbeddedBase64(text.trim())) this.addValue(form)
   }
 
-  readonly redactText = (text: string): string => hideRanges(text, this.findSecrets(text))
+  readonly redactText = (text: string): string => replaceRanges(text, this.findSecrets(text), () => REDACTED)
 
   /** Returns the parts of a text that must be hidden, in no particular order. */
   findSecrets(text: string): TextRange[] {
@@ -366,13 +367,19 @@ function findCredentialsByForm(text: string, forms = CREDENTIAL_FORMS): TextRang
     .map(({ 0: match, 1: kept = '', index }) => ({ start: index + kept.length, end: index + match.length }))
 }
 
-/** Ranges that touch or overlap are hidden as one. */
-function hideRanges(text: string, ranges: TextRange[]): string {
+/** Ranges that touch or overlap are replaced as one. */
+export function replaceRanges(text: string, ranges: TextRange[], replace: (found: string) => string): string {
+  const merged: { start: number; end: number }[] = []
+  for (const { start, end } of ranges.sort((a, b) => a.start - b.start)) {
+    const last = merged.at(-1)
+    if (last !== undefined && start <= last.end) last.end = Math.max(last.end, end)
+    else merged.push({ start, end })
+  }
   let result = ''
   let position = 0
-  for (const { start, end } of ranges.sort((a, b) => a.start - b.start)) {
-    if (start > position || result === '') result += text.slice(position, start) + REDACTED
-    position = Math.max(position, end)
+  for (const { start, end } of merged) {
+    result += text.slice(position, start) + replace(text.slice(start, end))
+    position = end
   }
   return result + text.slice(position)
 }

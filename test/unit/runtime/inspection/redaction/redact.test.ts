@@ -233,3 +233,19 @@ test.each([
   }
   expect(learn({ value: 'walrus' }).redactData(createObjects('walrus'))).toEqual(createObjects('<redacted>'))
 })
+
+test.each([
+  ['YAML', 'db:\n  host: postgres-1\n  password: "tulip 9"\n', 'tulip 9'],
+  ['a properties file', 'db.host=postgres-1\nspring.datasource.password = tulip-9\n', 'tulip-9'],
+  ['an env file', "HOST=postgres-1\nexport API_KEY='tulip-9'\n", 'tulip-9'],
+  ['a connection string', 'Server=postgres-1;Password=tulip-9;Pooling=on', 'tulip-9'],
+  ['a string of libpq', 'host=postgres-1 password=tulip-9 sslmode=require', 'tulip-9'],
+])('a credential in %s is hidden where it is printed alone, and another field is not', (_, value, credential) => {
+  expect(redact(value, `postgres-1 refused ${credential}`)).toBe('postgres-1 refused <redacted>')
+})
+
+test('the settings of a file that only describe a credential stay visible', () => {
+  const file = 'auth: basic\npasswordFile: /etc/login\ntoken: $TOKEN\ntoken_ttl: 3600\nsecretName: login'
+  const text = 'basic /etc/login $TOKEN 3600 login'
+  expect(redact(file, text)).toBe(text)
+})
