@@ -54,6 +54,7 @@ import {
   withTestOptions,
 } from '../../testing/runs/declared-tests.ts'
 import { applyModelOverrides, getSearchKind, type ModelOverrides } from '../../testing/runs/model-overrides.ts'
+import { replacePrivateTokens } from '../../testing/runs/private-recordings.ts'
 import { runModelCode } from '../../testing/runs/recorded-model.ts'
 import { readRecording } from '../../testing/runs/recording.ts'
 import type { RunRecording, ScenarioSetup } from '../../testing/runs/recording-setup.ts'
@@ -322,8 +323,11 @@ async function reportOutcomes(
   const getScope = (index: number) => scopes[index] as TestScope
   const exitCode = combineExitCodes(exitCodes)
   process.exitCode = exitCode
+  const toJson = (outcome: ScenarioOutcome, i: number) =>
+    getScope(i).run(() => getScope(i).filter(replacePrivateTokens(toJsonOutcome(outcome))))
+  const json = flags.json === true ? await Promise.all(outcomes.map(toJson)) : undefined
   writeCombinedOutput(() => {
-    if (flags.json === true) printJson(outcomes.map((outcome, i) => getScope(i).filter(toJsonOutcome(outcome))))
+    if (json !== undefined) printJson(json)
     const tests = outcomes.map((outcome, i) => filterReportedTest(getScope(i), toReportedTest(outcome, flags)))
     writeTestReports('test', flags, tests)
   })

@@ -86,7 +86,7 @@ const getStatus = ({ verdict, checked = true }: ReportedTest) => (verdict.ok && 
 
 /** Lists a test's failures with their replay commands. Without failures, gives the first reason it is inconclusive. */
 function listProblems({ name, verdict, formatReplay }: ReportedTest) {
-  // If the recording could not be saved, the command contains it as a token. That includes Secrets, so it is redacted.
+  // The command of `orrery replay` repeats its arguments, and a token among them may hold Secrets.
   const getCommands = (failure?: Diagnostic) =>
     (formatReplay?.(failure) ?? []).map((line) => line.replaceAll(REPLAY_TOKEN, REDACTED))
   if (verdict.failures.length === 0)

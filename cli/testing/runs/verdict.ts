@@ -24,11 +24,10 @@ import { toRelativePath } from '../../common/confine.ts'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../../common/errors.ts'
 import { type Config, needsConfigCode } from '../../input/config.ts'
 import { toProgramFlags } from '../../input/programs.ts'
-import { saveResultFile } from '../../output/results.ts'
 import { quoteForShell } from '../../output/shell.ts'
 import { colorize, pluralize } from '../../output/terminal.ts'
+import { saveReplayArgument } from './private-recordings.ts'
 import { isScenarioReference, listProgramsFromFlags, type RunRecording, toRecordedFailure } from './recording-setup.ts'
-import { encodeReplayToken } from './token.ts'
 
 export function getExitCode({ status, failures }: Verdict): number {
   if (failures.some(({ kind }) => kind === 'internal')) return EXIT_CODES.internal
@@ -233,13 +232,10 @@ export const saveReplayCommand = (recording: RunRecording, config: Config | unde
 const toReplayCommand = (replayArguments: string, { test }: RunRecording): string =>
   [getProgramName(), 'replay', replayArguments, ...formatOperatorFlag(test)].join(' ')
 
-/**
- * Saves the recording and returns the arguments for `orrery replay` and `orrery inspect`. If the file cannot be
- * written, the arguments contain the whole recording as a token.
- */
+/** Saves the recording and returns the arguments for `orrery replay` and `orrery inspect`. */
 export function saveRecording(recording: RunRecording, config: Config | undefined): string {
-  const { failure, setting, test } = recording
-  const source = saveResultFile(failure?.name ?? 'run', recording) ?? encodeReplayToken(recording)
+  const { setting, test } = recording
+  const source = saveReplayArgument(recording)
   const isCustomExperiment = test?.kind === 'experiment' && !isBuiltInExperiment(test.job.experiment)
   const needsConfig = isCustomExperiment || needsConfigCode(isScenarioReference(setting) ? setting.options : setting)
   const configFlag = needsConfig && config?.file !== undefined ? ['--config', toRelativePath(config.file)] : []

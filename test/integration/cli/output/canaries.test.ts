@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { gunzipSync } from 'node:zlib'
+import { gunzipSync, inflateRawSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { stringify } from 'yaml'
 import { checkCommand } from '#cli/commands/check'
@@ -119,7 +119,8 @@ function decode(text: string, depth = 3): string {
 }
 
 function findCanaries(output: string): string[] {
-  const text = decode(output)
+  const inflate = (_: string, data: string) => String(inflateRawSync(Buffer.from(data, 'base64url')))
+  const text = decode(output.replaceAll(/orrery1\.([\w-]+)/g, inflate))
   return INPUTS.filter((input) => text.includes(`Zq7-${input}`))
 }
 
@@ -148,13 +149,13 @@ async function collectCommandOutputs(): Promise<Record<string, string>> {
   const reports = ['report', 'junit', 'markdown']
   await run('run', runCommand(), [script], reports)
   const json = await run('test', testCommand(), [script, '--seeds=1', '--faults=none', '--json'], reports)
-  const recording = write('recording.json', JSON.parse(json)[0].token)
+  const recording = JSON.parse(json)[0].token
   await run('replay', replayCommand(), [recording], ['report'])
   await run('why', whyCommand(), ['pod/web', recording])
   await run('draw', drawCommand(), [recording, '--sequence', '--object=pod/web', '--format=svg'])
   const manifests = [chart, '--nodes=1', ...install.filter((arg) => /^--(set|values)=/.test(arg))]
   const rendered = await run('run a chart', runCommand(), [...manifests, '--json'], reports)
-  await run('replay a chart', replayCommand(), [write('chart.json', JSON.parse(rendered).token)], ['report'])
+  await run('replay a chart', replayCommand(), [JSON.parse(rendered).token], ['report'])
   await run('check', checkCommand(), [...manifests, '--experiment=deploy'], [...reports, 'sarif'])
   return outputs
 }
@@ -262,7 +263,7 @@ test.each([
     library: JSON.stringify(failures.map(({ details, steps }) => [details, steps])),
     text: await run(`--report=${model}.html`),
     report: readFileSync(`${model}.html`, 'utf8'),
-    json: JSON.stringify(JSON.parse(await run('--json'))[0].failures[0].steps),
+    json: await run('--json'),
   }
   for (const [name, output] of Object.entries(outputs)) {
     expect(decode(output).includes('expected-7319'), name).toBe(true)
@@ -303,4 +304,18 @@ test('the values of a packed chart that Argo CD installs are hidden', async () =
   const application = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Application', metadata: { name: 'app' }, spec }
   const manifests = await loadManifests(write('argo/app.yaml', stringify(application)), { chartCache })
   expect(findAppliedCanaries(manifests)).toEqual([['default', 'env', 'escaped', 'subchart', 'url'], []])
+})
+
+test('a Secret that only helm template has rendered is hidden, also in a later report', async () => {
+  const template = write(
+    'template.mjs',
+    `export default { name: 'template', options: { nodes: 0 }, body({ helm, assert }) {
+      assert(false, helm(${JSON.stringify(['template', 'app', chart, '--set=env[0].value=a'])}).match(/TEXT: .*?,/)[0])
+    } }`,
+  )
+  resetFilter()
+  const { out } = await runCliCommand(runCommand(), template, '--json')
+  resetFilter()
+  const replay = await runCliCommand(replayCommand(), JSON.parse(out).token)
+  for (const output of [out, replay.out]) expect(output).toContain('TEXT: <redacted>,')
 })
