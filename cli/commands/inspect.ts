@@ -49,6 +49,7 @@ export const inspectCommand = () =>
       '--playground <file>',
       'start no server, and write one HTML file that runs the cluster in the browser and steps through the run',
     )
+    .option('--keep-secrets', 'with --playground, keep the values of Secrets in the file, and do not use placeholders')
     .action(async (paths, flags, command) => {
       const options = toClusterOptions(flags)
       rejectUnusedInputFlags(command, paths, flags)
@@ -59,6 +60,7 @@ export const inspectCommand = () =>
         assertSafeOutputs({ playground: flags.playground }, paths)
         return writePlayground(flags.playground, paths, options, flags)
       }
+      rejectFlags(command, ['keepSecrets'], 'needs --playground')
       const { url } = paths.some(isTestOrRecording)
         ? await inspectTestOrRecording(title, paths, options, flags)
         : await inspectLiveCluster(title, paths, options, flags)
@@ -99,7 +101,7 @@ async function writePlayground(
   file: string,
   paths: readonly string[],
   options: Partial<ResolvedClusterOptions>,
-  flags: InputFlags & ConfigFlag,
+  { keepSecrets = false, ...flags }: InputFlags & ConfigFlag & { readonly keepSecrets?: boolean },
 ): Promise<void> {
   if (paths.length === 0 && !hasConfiguredManifests(flags)) {
     if (Object.keys(options).length > 0)
@@ -109,7 +111,14 @@ async function writePlayground(
   }
   // The file is meant to be shared, so its title names no folders, and no replay token.
   const title = paths.flatMap((path) => (existsSync(path) ? basename(resolve(path)) : [])).join(' ') || 'A recorded run'
-  const page = await renderPlaygroundPage([await createLesson(title, await recordInput(paths, options, flags))])
+  const lesson = await createLesson(title, await recordInput(paths, options, flags), keepSecrets)
+  const page = await renderPlaygroundPage([lesson])
+  if (!keepSecrets) {
+    writeOutputFile(file, page, 'html')
+    return printLine(
+      `Playground: ${file}\nThe file contains the manifests and commands of the run, with placeholders for the values of Secrets.`,
+    )
+  }
   createOutputFolder(dirname(file))
   writePrivateFile(file, page)
   printLine(

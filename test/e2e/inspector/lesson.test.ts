@@ -6,7 +6,6 @@ import { afterAll, expect, test } from 'vitest'
 import { inspectCommand } from '#cli/commands/inspect'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
-import { expectFileMode } from '#test/support/prerequisites'
 import { click, closeBrowser, expectText, getRegion, openPage, poll, readSubject } from './pages.ts'
 
 const directory = createTempDirectory()
@@ -32,8 +31,7 @@ test("a student steps through a scenario's notes, and goes on by hand", async (c
     waitForReady()`
   const { code, out, err } = await writeLesson('scale.mjs', toScenario('{ nodes: 2 }', body))
   expect({ code, err }).toEqual({ code: 0, err: 'Nothing after the note "A typo." matches {"change":"bund Pod"}.\n' })
-  expect(out).toContain('including the values of any Secrets')
-  expectFileMode(file, 0o600)
+  expect(out).toContain('with placeholders for the values of Secrets')
   const page = await openPage(context, pathToFileURL(file).href)
   for (const [caption, change] of [
     ['Scaling up · 1 of 41One pod is ready.', 'as 1/1 ready'],
