@@ -1,9 +1,11 @@
 /** Pages that show all views of a statechart, with tables of its states and transitions. */
+
 import type { AnyStateMachine } from 'xstate'
 import type { MachineCatalogEntry } from '#machines/catalogue'
 import { findComponent } from '#machines/components'
 import { drawStatechart, findOriginalMachine, getComponentMachine } from '#runtime/cluster/statecharts/draw-component'
 import { createGenericMachine, GENERIC_MACHINES, listInstances } from '#runtime/cluster/statecharts/generic-machines'
+import { TooManyArrowsError } from '#runtime/diagrams/errors'
 import { type DrawStatechartOptions, layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'
 import { createMainFlowView, layoutFlow } from '#runtime/diagrams/statechart/flow'
 import { describeStatechart, type Statechart } from '#runtime/diagrams/statechart/model'
@@ -40,7 +42,8 @@ const createTables = ({ states, transitions }: Statechart) => [
 /**
  * Renders one self-contained page in which each collapsed state links to its own view.
  *
- * @param preface Plain text to show above the diagrams.
+ * @param preface The result of a test, as plain text to show above the diagrams.
+ * @throws {TooManyArrowsError} When a view exceeds the limit on arrows. With a preface, the page says so instead.
  */
 export async function renderStatechartHtml(
   machine: AnyStateMachine,
@@ -94,14 +97,22 @@ async function renderMachine(
   const drawsLostRequests = hasTestResults(options.overlay)
   const renderRow = (tag: string, cells: string[]) =>
     `<tr>${cells.map((cell) => `<${tag}>${escapeXml(cell)}</${tag}>`).join('')}</tr>`
-  return [
-    `<h1>${escapeXml(machine.id)}</h1><p>${escapeXml(machine.root.description ?? '')}</p>`,
-    ...(preface === undefined ? [] : [`<pre style="white-space:pre-wrap">${escapeXml(preface)}</pre>`]),
+  const renderCharts = async (): Promise<string[]> => [
     ...(flow ? [`<p>${renderStatechartSvg(await layoutFlow(flow), options)}</p><h2>Statechart</h2>`] : []),
     ...(await layoutAllStatechartViews(statechart, { ...options, namesAllEvents, drawsLostRequests })).map(
       (layout) =>
         `<p id="${idPrefix}${escapeXml(layout.focus)}">${renderStatechartSvg(layout, { ...options, linkTo })}</p>`,
     ),
+  ]
+  // A test's result is worth a page even without its chart.
+  const explainMissingCharts = (error: unknown): string[] => {
+    if (preface === undefined || !(error instanceof TooManyArrowsError)) throw error
+    return [`<p>${escapeXml(error.message)}</p>`]
+  }
+  return [
+    `<h1>${escapeXml(machine.id)}</h1><p>${escapeXml(machine.root.description ?? '')}</p>`,
+    ...(preface === undefined ? [] : [`<pre style="white-space:pre-wrap">${escapeXml(preface)}</pre>`]),
+    ...(await renderCharts().catch(explainMissingCharts)),
     ...createTables(statechart).map(
       ({ title, columns, rows }) =>
         `<h2>${title}</h2><table>${renderRow('th', columns)}${rows.map((row) => renderRow('td', row)).join('\n')}</table>`,

@@ -4,3 +4,8 @@ import { UsageError } from '#actor-model/options/usage-error'
 export class DiagramOptionsError extends UsageError {
   override readonly name = 'DiagramOptionsError'
 }
+
+/** A picture has more arrows than a layout can place in reasonable time. */
+export class TooManyArrowsError extends UsageError {
+  override readonly name = 'TooManyArrowsError'
+}

@@ -8,6 +8,7 @@
  */
 
 import { fitsOnSlide, getSlideScale, splitIntoSlidesAsync } from '../slides.ts'
+import { requireFewEnoughArrows, requireFewEnoughBoxes } from './arrow-limit.ts'
 import { createOverlaidStepsView, type FlowOptions } from './flow.ts'
 import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './layout.ts'
 import { isWithinState, type Statechart } from './model.ts'
@@ -75,6 +76,7 @@ interface GraphPart {
 
 /** Lays out any view on as many slides as it needs. The arrows that leave one box stay together if they can. */
 export function layoutViewSlides(view: StatechartView, styles = STYLES): Promise<StatechartLayout[]> {
+  requireFewEnoughArrows(view)
   const listParts = (node: StatechartViewNode): GraphPart[] => {
     const exits = view.edges.filter(({ source }) => source === node.id)
     const isDrawnAnyway = node.kind === 'group' || view.edges.some(({ target }) => target === node.id)
@@ -149,6 +151,7 @@ async function layoutLevels(
   repeatedNotes: StatechartView['notes'] = [],
 ): Promise<StatechartLayout[]> {
   const { focus = '', depth = Infinity } = options
+  requireFewEnoughBoxes(statechart, { focus })
   const getLevel = (path: string) => statechart.states.filter((state) => isWithinState(path, state.path)).length
   const getDepthWithin = (path: string) => depth - (getLevel(path) - getLevel(focus))
   const createView = (levels: number, opened: readonly string[] = []): StatechartView => {

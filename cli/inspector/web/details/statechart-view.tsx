@@ -7,6 +7,7 @@
 import type { ComponentChildren, RefObject } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { TooManyArrowsError } from '#runtime/diagrams/errors'
 import {
   type ChartForm,
   chooseChartForm,
@@ -25,6 +26,7 @@ import {
 import { listActivePaths, renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import type { Point, Size } from '#runtime/diagrams/svg'
+import { escapeXml } from '#runtime/diagrams/text'
 import { observeSize } from '../frame.tsx'
 import type { PanelProps } from '../state.ts'
 import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
@@ -110,7 +112,8 @@ function useChart(
   wanted: ChartForm | undefined,
   overlay: StatechartOverlay,
   canvas: RefObject<HTMLElement | null>,
-): { chart: Chart | undefined; isPending: boolean } {
+): { chart: Chart | undefined; isPending: boolean; refusal?: string } {
+  const [refused, setRefused] = useState<{ statechart: Statechart; key: string; message: string }>()
   const [result, setResult] = useState<Chart & { statechart: Statechart; key: string }>()
   const panel = useRoom(canvas)
   const place = `${focus} ${panel?.width} ${panel?.height}`
@@ -130,11 +133,18 @@ function useChart(
       const layout = await getOrCompute(layouts, `${place} ${form} ${labelled} ${revealed}`, () =>
         layoutChartForm(statechart, focus, form, room, labelled, revealed),
       )
-      if (isCurrent) setResult({ statechart, key, form, layout })
+      if (!isCurrent) return
+      setResult({ statechart, key, form, layout })
+      setRefused(undefined)
     }
-    void layOut()
+    layOut().catch((error: unknown) => {
+      if (!(error instanceof TooManyArrowsError)) throw error
+      if (isCurrent) setRefused({ statechart, key, message: error.message })
+    })
     return () => void (isCurrent = false)
   }, [statechart, key])
+  if (refused?.statechart === statechart)
+    return { chart: undefined, isPending: refused.key !== key, refusal: refused.message }
   const chart = result?.statechart === statechart ? result : undefined
   return { chart, isPending: chart?.key !== key }
 }
@@ -208,7 +218,7 @@ export function StatechartView(props: StatechartViewProps) {
   const showsFlow = hasFlow && (wanted ?? 'flow') === 'flow'
   const zoom = useZoom(`${statechart.id} ${focus} ${wanted}`)
   const { canvas } = zoom
-  const { chart, isPending } = useChart(statechart, focus, wanted, overlay ?? {}, canvas)
+  const { chart, isPending, refusal } = useChart(statechart, focus, wanted, overlay ?? {}, canvas)
   const [showTable, setShowTable] = useState(false)
   const chooseForm = (value: string) => {
     setShowTable(value === 'table')
@@ -259,7 +269,7 @@ export function StatechartView(props: StatechartViewProps) {
       <ChartCanvas
         label="Statechart"
         isFlow={chart?.form === 'flow' && !showTable}
-        svg={drawn?.svg ?? ''}
+        svg={refusal === undefined ? (drawn?.svg ?? '') : `<p class="empty">${escapeXml(refusal)}</p>`}
         isPending={isPending}
         zoom={zoom}
         onClick={handleClick}
