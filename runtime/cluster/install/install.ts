@@ -1,14 +1,20 @@
 /** Installs an application with a sequence of kubectl commands, and advances simulated time until they have ended. */
 
-import { groupBy } from '#actor-model/base/collections'
+import { groupBy, sumBy } from '#actor-model/base/collections'
 import type { Duration } from '#actor-model/options/duration'
+import { LimitExceededError } from '#actor-model/options/usage-error'
 import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { CRD_RESOURCE } from '#api/crd/crd'
+import {
+  formatObjectLimitProblem,
+  REPLICATED_RESOURCES,
+} from '#machines/control-plane/kube-apiserver/admission/object-limit'
 import { LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
 import { isHook } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import { formatObjectProblem, getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
+import type { Deployment } from '#protocol/objects'
 import type { ProvidedObjects } from '#runtime/cluster-state/options/provided'
 import { RELEASE_NAME_ANNOTATION } from '#runtime/cluster-state/queries/release-view'
 import { applyObjects } from './apply-objects.ts'
@@ -90,6 +96,24 @@ function requireMirroredNamespace({ reader }: InstallTarget, manifests: readonly
   }
 }
 
+/** The API server sees one workload at a time, so it would notice their sum only after minutes of creating pods. */
+function requireRoomForPods({ options, reader }: InstallTarget, manifests: readonly LocatedManifest[]): void {
+  const { strict, apiOnly, maxObjects } = options
+  if (!strict || apiOnly || reader.mirror !== undefined) return
+  // The replicas of an owned ReplicaSet are those of its Deployment.
+  const workloads = manifests.filter(
+    ({ resource, object }) => REPLICATED_RESOURCES.includes(resource) && !object.metadata.ownerReferences?.length,
+  )
+  const replicasById = new Map(
+    workloads.map((each) => [getManifestId(each), (each.object as Deployment).spec?.replicas ?? 1]),
+  )
+  const counts = [...replicasById.values()]
+  const total = sumBy(counts, (count) => count)
+  // If one workload is too large by itself, the API server names it.
+  if (total <= maxObjects || counts.some((count) => count > maxObjects)) return
+  throw new LimitExceededError(formatObjectLimitProblem(`${counts.length} workloads ask for ${total} pods`, maxObjects))
+}
+
 /**
  * Applies Namespaces, CRDs and placeholders, then the pre hooks, the other objects in order, and the post hooks.
  * A GitOps application with hooks does so on its own, after the objects that its hooks may need.
@@ -111,6 +135,7 @@ export function installManifests(
   selects: (manifest: LocatedManifest) => boolean = () => true,
 ): void {
   requireMirroredNamespace(cluster, given.filter(selects))
+  requireRoomForPods(cluster, given.filter(selects))
   const declared = provided && supplyProvidedObjects(cluster, provided, given, within)
   const input = withProvidedKeys(cluster, given)
   const manifests = input.filter(selects)

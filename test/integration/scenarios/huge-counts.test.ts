@@ -109,6 +109,15 @@ describe('maxObjects', () => {
     expect(() => cluster.kubectl.scale('deployment/a', 501)).toThrow(ADVICE)
   })
 
+  test('workloads that are applied together are refused at once if their sum exceeds the limit', () => {
+    const pair = (replicas: number) => [
+      workload('Deployment', { replicas: 250 }),
+      workload('StatefulSet', { replicas }),
+    ]
+    expect(() => limited.fork().apply(pair(251))).toThrow(/^2 workloads ask for 501 pods, but .* at most 500 objects/)
+    expect(() => limited.fork().apply(pair(250))).not.toThrow()
+  })
+
   test('workloads that exceed the limit together end the run when it is reached', () => {
     const cluster = createCluster({ nodes: 0, maxObjects: 500, controllerRate: 'unlimited' })
     const unscheduled = template('Always')

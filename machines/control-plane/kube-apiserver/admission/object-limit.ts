@@ -23,12 +23,16 @@ interface PodCounts {
   readonly completions?: number
 }
 const countReplicas = ({ replicas = 1 }: PodCounts): number => replicas
+/** The resources that keep `spec.replicas` pods. */
+export const REPLICATED_RESOURCES = [
+  'deployments.apps',
+  'replicasets.apps',
+  'statefulsets.apps',
+  'replicationcontrollers',
+]
 /** The number of pods that certainly exist at once if the controller gets its way. */
-const POD_COUNTERS: ReadonlyMap<string, (spec: PodCounts) => number> = new Map([
-  ['deployments.apps', countReplicas],
-  ['replicasets.apps', countReplicas],
-  ['statefulsets.apps', countReplicas],
-  ['replicationcontrollers', countReplicas],
+const POD_COUNTERS = new Map<string, (spec: PodCounts) => number>([
+  ...REPLICATED_RESOURCES.map((resource) => [resource, countReplicas] as const),
   ['jobs.batch', ({ parallelism = 1, completions = parallelism }) => Math.min(parallelism, completions)],
   ['horizontalpodautoscalers.autoscaling', ({ minReplicas = 1 }) => minReplicas],
 ])
