@@ -1,5 +1,6 @@
 /** The only module that writes to stdout and stderr, always through the output filter. */
 import { writeSync } from 'node:fs'
+import { isatty } from 'node:tty'
 import { styleText } from 'node:util'
 import {
   filterDocument,
@@ -15,6 +16,8 @@ const supportsColor = (stream: { isTTY?: boolean }): boolean =>
 
 /** A placeholder that is styled instead of the text, so that escape characters in the text stay untrusted. */
 const TEXT_PLACEHOLDER = '%'
+
+const CLEAR_LINE = '\r\u001b[2K'
 
 type Style = Parameters<typeof styleText>[0]
 
@@ -63,9 +66,16 @@ export const printErrorLine = (text: string, onWritten?: () => void): void => {
 }
 
 /** Prints from a run that blocks its thread. `process.stderr` of a blocked worker thread delivers nothing. */
-export function printErrorLineSync(text: string): void {
+export const printErrorLineSync = (text: string): void => writeErrorSync(`${filterText(text)}\n`)
+
+/** Like `printErrorLineSync`, but first clears a {@link ProgressLine} that the terminal may show. */
+export function printProgressSync(text: string): void {
+  writeErrorSync(`${supportsColor({ isTTY: isatty(2) }) ? CLEAR_LINE : ''}${filterText(toSingleLine(text))}\n`)
+}
+
+function writeErrorSync(text: string): void {
   try {
-    writeSync(2, `${filterText(text)}\n`)
+    writeSync(2, text)
   } catch {
     // A full or closed pipe must not fail the test.
   }
@@ -90,11 +100,11 @@ export class ProgressLine {
     const now = performance.now()
     if (!supportsColor(this.out) || now - this.shownAt < 60) return
     this.shownAt = now
-    writeStderr(`\r\u001b[2K${filterText(toSingleLine(text)).slice(0, (this.out.columns ?? 80) - 1)}`)
+    writeStderr(`${CLEAR_LINE}${filterText(toSingleLine(text)).slice(0, (this.out.columns ?? 80) - 1)}`)
   }
 
   done(): void {
-    if (supportsColor(this.out)) writeStderr('\r\u001b[2K')
+    if (supportsColor(this.out)) writeStderr(CLEAR_LINE)
   }
 }
 

@@ -14,7 +14,7 @@ import type { RegisterTest, TestModelOptions } from '#runtime/testing/model/test
 import { enableHelm } from '../helm/program.ts'
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
 import { filterText, withRedactor } from '../output/filter.ts'
-import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
+import { showProgress } from '../output/progress.ts'
 import { createScenarioTest, type ScenarioTest } from '../testing/test-files/scenario-test-options.ts'
 import { createNameNumbering } from '../testing/test-files/tasks.ts'
 import { runScenarioTest } from './scenario-test.ts'
@@ -23,7 +23,7 @@ import { testModelWithReports } from './vitest/model-test.ts'
 
 export type { ScenarioTestOptions } from '../testing/test-files/scenario-test-options.ts'
 
-showLookAheadProgress()
+showProgress()
 enableKubectlFiles()
 enableHelm()
 

@@ -1,10 +1,10 @@
 /** `kube-orrery/testing` in Node.js, where a model's failure can be saved as a recording and a report. */
 import { enableHelm } from '../helm/program.ts'
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
-import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
+import { showProgress } from '../output/progress.ts'
 import { enableSimulationNotice } from '../testing/real-cluster/simulation-notice.ts'
 
-showLookAheadProgress()
+showProgress()
 enableKubectlFiles()
 enableHelm()
 enableSimulationNotice()

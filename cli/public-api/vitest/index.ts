@@ -13,7 +13,7 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import type { TestModelOptions } from '#runtime/testing/model/test-model'
 import { enableHelm } from '../../helm/program.ts'
 import { enableKubectlFiles } from '../../input/kubectl-files.ts'
-import { showLookAheadProgress } from '../../output/look-ahead-progress.ts'
+import { showProgress } from '../../output/progress.ts'
 import { enableSimulationNotice } from '../../testing/real-cluster/simulation-notice.ts'
 import { withFilteredMessages } from './filter.ts'
 import { type ClusterMatchers, matchers } from './matchers.ts'
@@ -48,7 +48,7 @@ export function testModel<M extends AnyStateMachine, S = Cluster>(options: TestM
 
 expect.extend(withFilteredMessages(matchers))
 adaptToContain()
-showLookAheadProgress()
+showProgress()
 enableKubectlFiles()
 enableHelm()
 enableSimulationNotice()

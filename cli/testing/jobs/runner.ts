@@ -9,6 +9,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
+import { beginWork, noteProgress } from '#runtime/actor-system/observation/progress'
 import type { JobBatch } from '#runtime/testing/engine/jobs'
 import { waitFor } from '#runtime/testing/engine/task'
 import { EXIT_CODES, InvalidInputError, JobError } from '../../common/errors.ts'
@@ -114,6 +115,10 @@ export class JobRunner {
       else if (logsProgress) printErrorLine(update)
       else progress.show(update)
     }
+    let latestLabel = ''
+    // The user chooses how many runs a search has, so it can take hours. A log does not get the progress line.
+    const needsLogLines = (sort === 'search' || sort === 'model') && !process.stderr.isTTY
+    const endWork = needsLogLines ? beginWork(() => latestLabel) : undefined
     const results: Result[] = []
     const errors = new Map<number, unknown>()
     const position = { next: 0, finished: 0, last: inputs.length - 1 }
@@ -127,6 +132,7 @@ export class JobRunner {
       const job = { name, input, label: getLabel(input), timeoutMs }
       const controller = new AbortController()
       this.running.set(index, controller)
+      latestLabel = job.label
       progress.show(
         inputs[0] === inputs.at(-1) ? job.label : `${formatProgressBar(position.finished, inputs.length)} ${job.label}`,
       )
@@ -140,6 +146,7 @@ export class JobRunner {
         // cancelled.
         if (isOver?.()) stopAfter(this.flags.queue === undefined ? position.next - 1 : results.length - 1)
         progress.show(`${formatProgressBar(++position.finished, inputs.length)} ${job.label}`)
+        noteProgress()
       } catch (error) {
         if (controller.signal.aborted) return
         errors.set(index, error)
@@ -153,6 +160,7 @@ export class JobRunner {
         while (position.next <= position.last && !this.isInterrupted) await runJob(position.next++)
       }),
     )
+    endWork?.()
     progress.done()
     if (errors.has(position.last)) throw errors.get(position.last)
     return Array.from({ length: position.last + 1 }, (_, index) => results[index])

@@ -7,7 +7,7 @@ import { muteNotices } from '#runtime/inspection/redaction/log'
 import { SecretRedactor } from '#runtime/inspection/redaction/redact'
 import type { InputWatcher } from '../../input/input-watcher.ts'
 import { exportFilterState, withRedactor } from '../../output/filter.ts'
-import { showLookAheadProgress } from '../../output/look-ahead-progress.ts'
+import { showProgress } from '../../output/progress.ts'
 import { JobHost, MAX_PREPARED_CONTEXTS } from './host.ts'
 import type { Job, JobContext, JobOutcome, ReportProgress } from './types.ts'
 
@@ -28,7 +28,7 @@ let hasFailed = false
 let isRunning = false
 
 muteNotices()
-showLookAheadProgress()
+showProgress()
 
 process.on('uncaughtException', (error) => {
   // Leftover callbacks of a failed job may still throw. They are ignored, so that the job's own error is reported.

@@ -11,10 +11,12 @@
  * nothing, and lets the peer react before each step.
  */
 
+import { formatElapsedTime } from '#actor-model/options/duration'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { assertMayAct } from '#runtime/actor-system/engines/reentry'
 import { isEvaluatingCondition, pauseScriptReads } from '#runtime/actor-system/handles/reads'
 import { Emitter } from '#runtime/actor-system/observation/observers'
+import { beginWork, noteProgress } from '#runtime/actor-system/observation/progress'
 
 /** The interval between observations while there are no API writes. Actors can change state without writing. */
 const OBSERVATION_INTERVAL_MS = 50
@@ -22,6 +24,8 @@ const OBSERVATION_INTERVAL_MS = 50
 const IDLE_INTERVAL_MS = 250
 /** Without observers, the time of the last write is kept to within a second, and only over the last 20 s of each run. */
 const WRITE_SAMPLING = { intervalMs: 1_000, spanMs: 20_000 }
+/** The listener for progress reads the wall clock, which would be too slow for every step. */
+const STEPS_PER_PROGRESS_NOTE = 256
 
 export interface AdvanceOptions {
   /** The limit in simulated time. Default: none. */
@@ -75,6 +79,7 @@ export class ClusterClock {
   private readonly source: ClockSource
   /** The revision up to which writes have been checked for being heartbeats. */
   private idleRevision = 0
+  private stepCount = 0
   private tickSubscribers = 0
   private noSkipBeforeMs = 0
   private observers: readonly (() => void)[] = []
@@ -109,10 +114,12 @@ export class ClusterClock {
   advance(isDone: (deadlineMs: number) => boolean, options: AdvanceOptions = {}): boolean {
     assertMayAct()
     const resumeReads = pauseScriptReads()
+    const endWork = this.beginWait('at most ', options.withinMs)
     try {
       while (!this.advanceOnce(isDone, options)) if (!this.awaitLateWork()) return false
       return true
     } finally {
+      endWork?.()
       resumeReads()
     }
   }
@@ -122,11 +129,27 @@ export class ClusterClock {
     assertMayAct()
     const endMs = this.presentMs + durationMs
     const resumeReads = pauseScriptReads()
+    const endWork = this.beginWait('', durationMs)
     try {
       this.runUntil(endMs, () => endMs)
     } finally {
+      endWork?.()
       resumeReads()
     }
+  }
+
+  /** Announces a wait, so that a long one shows its progress. A run with a real-time peer shows its own. */
+  private beginWait(qualifier: string, limitMs = Infinity): (() => void) | undefined {
+    if (this.peer !== undefined) return undefined
+    const startMs = this.now
+    return beginWork(() => {
+      const limit = limitMs < Infinity ? ` of ${qualifier}${formatElapsedTime(limitMs)}` : ''
+      return `simulated ${formatElapsedTime(Math.round((this.now - startMs) / 1_000) * 1_000)}${limit}`
+    })
+  }
+
+  private countStep(): void {
+    if (++this.stepCount % STEPS_PER_PROGRESS_NOTE === 0) noteProgress()
   }
 
   /** The simulated time, for the engine's own use inside a condition. Reading it does not prevent skipping. */
@@ -266,12 +289,13 @@ export class ClusterClock {
 
   private runUnobserved(endMs: number, skipLimitMs: () => number): void {
     const { system } = this
-    const skipIdleTime = (): void => {
+    const afterStep = (): void => {
+      this.countStep()
       if (system.idle.isSampleDue) this.skipIdleTime(skipLimitMs())
     }
     do {
       const sampleAtMs = Math.max(system.now + WRITE_SAMPLING.intervalMs, endMs - WRITE_SAMPLING.spanMs)
-      system.run(Math.min(sampleAtMs, endMs), skipIdleTime)
+      system.run(Math.min(sampleAtMs, endMs), afterStep)
       this.sampleRevision()
     } while (system.now < endMs)
   }
@@ -320,6 +344,7 @@ export class ClusterClock {
     const sleepUntilDeadline = (): boolean => !Number.isFinite(deadlineMs) || system.sleep(deadlineMs)
     do {
       while (this.hasStepUntil(deadlineMs)) {
+        this.countStep()
         const { steps } = internals
         const wasObserved = this.reportErrors(this.step)
         if ((wasObserved || isDue?.()) && isDone()) return true

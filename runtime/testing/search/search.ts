@@ -16,6 +16,7 @@
  */
 
 import { groupBy } from '#actor-model/base/collections'
+import { beginWork, noteProgress } from '#runtime/actor-system/observation/progress'
 import type { Recording } from '#runtime/actor-system/replay/record'
 import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
 import { describeFault, type Fault } from '#runtime/faults/kinds'
@@ -182,15 +183,26 @@ export function* runLocalSearch<C extends Coverage, F, R extends FinishedRun>(
 ): Task<{ readonly verdict: KeptVerdict<C, R>; readonly results: readonly SearchJobResult<F>[] }> {
   const keep = (run: R): R => run
   let runCount = 0
+  let progress = ''
+  const report = (text: string): void => {
+    progress = text
+    onProgress?.(text)
+    noteProgress()
+  }
   const batch = createLocalBatch<SearchHandlers<F, R>>({
     plan: toTaskFunction((results) => planSearchJobs(strategy, results)),
     run(job) {
-      onProgress?.(`run ${++runCount}, ${job.variant ?? `seed ${job.seed}`}`)
+      report(`run ${++runCount}, ${job.variant ?? `seed ${job.seed}`}`)
       return runSearchJob(strategy, job, { keep, onFailure, mayRunReference: () => !pacer?.isOver() })
     },
   })
-  const results = yield* driveSearch(batch, 'search', pacer)
-  return { verdict: yield* concludeSearch(strategy, results, keep, onProgress), results }
+  const endWork = beginWork(() => progress)
+  try {
+    const results = yield* driveSearch(batch, 'search', pacer)
+    return { verdict: yield* concludeSearch(strategy, results, keep, report), results }
+  } finally {
+    endWork()
+  }
 }
 
 /** The loop of every search: plans and runs jobs until none is left, and returns their results. */

@@ -185,10 +185,9 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
       const hasUserCode = startsWithSites || results.some(({ result }) => result.hits !== undefined)
       if (listsSites && hasUserCode && isStillToRun('sites')) return [{ part: 'sites', seed: firstSeed, faults: [] }]
       const points = isStillToRun('points') ? listPoints(results).slice(0, budget) : []
-      const randomRuns = isStillToRun('random') ? seeds : 0
       return [
         ...points.map((fault): SearchJob => ({ part: 'points', seed: firstSeed, faults: [fault] })),
-        ...Array.from({ length: randomRuns }, (_, i): SearchJob => ({ part: 'random', seed: firstSeed + i })),
+        ...planRandomJobs(firstSeed, seeds, selectPart(results, 'random').length),
       ]
     },
     *run({ part, seed, faults: given }) {
@@ -229,6 +228,14 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
       return { coverage, warnings: [...warnings, createWarning(gap)] }
     },
   }
+}
+
+const FIRST_BATCH_OF_SEEDS = 10_000
+
+/** Millions of jobs would fill the memory before the first has run. Each plan reads all results, so the batches double. */
+function planRandomJobs(firstSeed: number, seeds: number, finished: number): SearchJob[] {
+  const length = Math.min(seeds - finished, Math.max(FIRST_BATCH_OF_SEEDS, finished))
+  return Array.from({ length }, (_, i) => ({ part: 'random', seed: firstSeed + finished + i }))
 }
 
 const EMPTY_FAULT_KINDS_MESSAGE = "must not be empty. List some kinds, or use faults: 'none' to run without faults."

@@ -8,6 +8,7 @@ import { toMilliseconds } from '#actor-model/options/duration'
 import { formatObjectId, type SimulatorAssumption } from '#api/assumptions/assumption'
 import type { CronJob } from '#protocol/objects'
 import type { EventQueueItem, PendingTimer } from '#runtime/actor-system/actor-system'
+import { beginWork } from '#runtime/actor-system/observation/progress'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { computeDefaultWindowMs } from '#runtime/cluster/waits/readiness'
 import { MIN_WINDOW_MS } from '#runtime/cluster/waits/waiting'
@@ -15,7 +16,6 @@ import { toSimulatorAssumption } from '#runtime/cluster-state/queries/assumption
 import { describeTimer, isRequeue } from '#runtime/cluster-state/queries/pending-timers'
 import type { LookAheadResult, UnreachedTimer } from '../verdict.ts'
 import { type BudgetOptions, type BudgetUsage, countRxjsSteps, getMaxSteps, isCutShort } from './budget.ts'
-import { reportLookAheadProgress } from './progress.ts'
 
 export const DEFAULT_LIMIT = '24h'
 const POLL_INTERVAL_MS = 1_000
@@ -102,14 +102,10 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
   let nextPollMs = startMs
   let wakeAtMs = runsToLimit ? Infinity : startMs
 
-  const reportProgress = (): void => {
-    if (options.limit !== undefined) reportLookAheadProgress(clock.now - startMs, limitMs)
-  }
   const pollTimers = (): void => {
     // A control loop that is waiting for a response has not set its next timer yet.
     if (clock.now < nextPollMs || system.idle.hasMessagesInFlight) return
     nextPollMs = clock.now + POLL_INTERVAL_MS
-    reportProgress()
     if (runsToLimit) return
     const next = follows === undefined ? listTimers(cluster)[0] : system.idle.listPendingTimers().find(follows)
     if (next !== undefined) lastTimerSeenMs = clock.now
@@ -119,14 +115,18 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
     if (clock.now < earliestEndMs) wakeAtMs = areTimersDone ? earliestEndMs : Math.min(wakeAtMs, earliestEndMs)
   }
 
-  reportProgress()
   let isComplete = false
   const shouldEnd = (): boolean => {
     pollTimers()
     isComplete = isDone() || (areTimersDone && clock.now >= earliestEndMs)
     return isComplete || isOutOfSteps()
   }
-  clock.advance(shouldEnd, { withinMs: limitMs, every: 'step', wakeAtMs: () => limitSkip(wakeAtMs) })
+  const endWork = beginWork(() => 'looking for late failures (lookAhead)')
+  try {
+    clock.advance(shouldEnd, { withinMs: limitMs, every: 'step', wakeAtMs: () => limitSkip(wakeAtMs) })
+  } finally {
+    endWork()
+  }
   // The budget drops after the first period, which must not count against a look-ahead that is complete by then.
   return !isComplete && isOutOfSteps()
 }

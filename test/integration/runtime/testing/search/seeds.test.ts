@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { resolveWait } from '#runtime/cluster/waits/waiting'
 import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
-import { runSearch } from '#runtime/testing/search/search'
+import { runSearch, type SearchJobResult } from '#runtime/testing/search/search'
 import { type CheckScenarioOptions, checkScenario, createSeedStrategy } from '#runtime/testing/search/seeds'
 
 const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } } as const
@@ -20,6 +20,20 @@ test('seeds are consecutive, and the first failure ends the search', () => {
     coverage: { runs: 2 },
   })
   expect([...seeds]).toEqual([5, 6])
+})
+
+test('many seeds are planned in batches, which leave out none', () => {
+  const plan = (seeds: number) =>
+    createSeedStrategy(
+      scenario('test', { nodes: 0 }, () => {}),
+      { seed: 5, seeds, faults: 'none' },
+    )
+  expect(plan(10_000_000).planJobs([])).toHaveLength(10_000)
+  const strategy = plan(45_000)
+  let results: SearchJobResult[] = []
+  for (let jobs = strategy.planJobs([]); jobs.length > 0; jobs = strategy.planJobs(results))
+    results = [...results, ...jobs.map((job) => ({ job, result: {} }) as SearchJobResult)]
+  expect(results.map(({ job }) => job.seed).join()).toBe(Array.from({ length: 45_000 }, (_, i) => 5 + i).join())
 })
 
 test('progress names each run, and each attempt to shrink', () => {

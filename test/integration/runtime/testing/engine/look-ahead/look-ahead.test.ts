@@ -1,12 +1,12 @@
 import { describe, expect, test, vi } from 'vitest'
 import { assign, createMachine } from 'xstate'
-import { showLookAheadProgress } from '#cli/output/look-ahead-progress'
+import { showProgress } from '#cli/output/progress'
+import { setProgressListener } from '#runtime/actor-system/observation/progress'
 import { defineController } from '#runtime/cluster/controller-runtime/define-controller'
 import { createCluster } from '#runtime/cluster/create'
 import type { Traffic } from '#runtime/cluster/traffic/traffic'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { describeTimer } from '#runtime/cluster-state/queries/pending-timers'
-import { setLookAheadListener } from '#runtime/testing/engine/look-ahead/progress'
 import { formatLookAhead, judge } from '#runtime/testing/engine/verdict'
 import {
   executeScenario,
@@ -280,14 +280,16 @@ describe('the budget of steps', () => {
   test('does not apply to a lookAhead that is set, which reports its progress', () => {
     const lines: string[] = []
     let nowMs = 0
-    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 10))
-    showLookAheadProgress((line) => lines.push(line))
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 500))
+    showProgress((line) => lines.push(line))
     const run = runBody(forEver, { lookAhead: '2h' })
     clock.mockRestore()
-    setLookAheadListener(() => undefined)
+    setProgressListener(undefined)
     expect(countSteps(run) - stepsBefore).toBeGreaterThan(30_000)
     expect([Math.round(getSeconds(run.cluster)), run.warnings]).toEqual([60 + 7_200, []])
-    expect(lines[0]).toMatch(/^Looking ahead: \d+m\S* of 2h/)
+    expect(lines[0]).toMatch(
+      /^Still running: looking for late failures \(lookAhead\); simulated \d+m\S* of at most 2h$/,
+    )
   })
 })
 
