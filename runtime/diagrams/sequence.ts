@@ -31,6 +31,18 @@ export interface SequenceMessage {
   readonly folded?: readonly SequenceMessage[]
   /** The numbers of the first and the last row that a fold repeats. */
   readonly repeats?: readonly [first: number, last: number]
+  /** @internal The numbers within `repeats` of the rows that nothing in the fold resembles. */
+  readonly unrepeated?: readonly number[]
+}
+
+/** Lists the ranges of numbers of the rows that a fold repeats. */
+export function listRepeatedRanges(fold: Pick<SequenceMessage, 'repeats' | 'unrepeated'>): [number, number][] {
+  if (fold.repeats === undefined) return []
+  const [first, last] = fold.repeats
+  const gaps = fold.unrepeated ?? []
+  return [first - 1, ...gaps]
+    .map((gap, i): [number, number] => [gap + 1, (gaps[i] ?? last + 1) - 1])
+    .filter(([from, to]) => from <= to)
 }
 
 /** The name by which labels refer to an object, such as `web-A1` for the pod `web-5f5794754f-xhhqg`. */

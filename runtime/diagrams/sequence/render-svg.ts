@@ -1,6 +1,6 @@
 /** Assembles the lanes, rows and footnotes of a sequence diagram, for a document, the inspector or a slide. */
 import { PAGE_SIZE } from '../page.ts'
-import { isBanner, type SequenceDiagram, type SequenceMessage } from '../sequence.ts'
+import { isBanner, listRepeatedRanges, type SequenceDiagram, type SequenceMessage } from '../sequence.ts'
 import type { Figure } from '../slides.ts'
 import { type DiagramTheme, type ExtraRules, renderRect, renderSvgDocument, renderText } from '../svg.ts'
 import { LINE_HEIGHT_PX, measureText, wrapFootnote } from '../text.ts'
@@ -95,8 +95,8 @@ function renderRows(rows: readonly SequenceMessage[], columns: Columns, options:
     previousTime = time || previousTime
     top = bottom + (options.rowGapPx ?? 0)
   }
-  const repeated = rows.flatMap(({ repeats = [] }) => {
-    const [first, last] = repeats.map((number) => extents.get(number))
+  const repeated = rows.flatMap(listRepeatedRanges).flatMap((range) => {
+    const [first, last] = range.map((number) => extents.get(number))
     return first && last ? { top: first.top + 4, bottom: last.bottom } : []
   })
   return { elements: [...elements, ...renderBrackets(repeated, columns.left)], bottom: top + 8 }

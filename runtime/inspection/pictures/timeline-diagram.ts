@@ -12,7 +12,6 @@
  */
 
 import { groupBy } from '#actor-model/base/collections'
-import { addLatency, EMPTY_HISTOGRAM, summarizeLatency } from '#machines/container/network/latency'
 import type {
   TimelineDiagram,
   TimelineLane,
@@ -31,11 +30,18 @@ import type { Change } from '../changes/types.ts'
 import { getBoxAddress, listProcesses } from '../summaries/processes.ts'
 import { collectCommandFailures, formatFailedCommand } from '../trace/command-failures.ts'
 import { formatPeers, formatScaleDown, getPartitionKey, isRecovery } from '../trace/outages.ts'
-import { type ClusterTrace, findAtStep, type TimelineMarker, type TracedTrafficResult } from '../trace/trace.ts'
+import { type ClusterTrace, findAtStep, type TimelineMarker } from '../trace/trace.ts'
 import { listComponentLanes, listProcessLanes } from './component-lanes.ts'
 import { plotConflict } from './conflict-diagram.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { listPoolLanes } from './pool-lanes.ts'
+import {
+  type CountedRequest,
+  listOutageBoundsMs,
+  listRequestResults,
+  plotLatencies,
+  plotRequests,
+} from './request-plots.ts'
 import { getVerdictLabel } from './verdict-labels.ts'
 
 export interface TimelineFilter extends RunFilter {
@@ -51,8 +57,6 @@ const LATENCY_TITLE = 'Latency in ms'
 const POOLS_TITLE = 'Size of node pools'
 /** The sections that have only plots. */
 export const PLOT_TITLES = [POOLS_TITLE, REQUESTS_TITLE, LATENCY_TITLE]
-/** Faster responses show only the jitter of the network. */
-const MIN_PLOTTED_LATENCY_MS = 10
 /** Beyond these numbers, things are counted in a plot instead of getting a lane or section each. */
 const MAX_COMPONENT_LANES = 30
 const MAX_NODE_LANES = 10
@@ -60,7 +64,6 @@ const MAX_POD_LANES = 40
 const MAX_WORKLOADS = 12
 /** The lanes that remain beside such a plot, for what has failed. */
 const MAX_EXAMPLE_LANES = 4
-const MAX_REQUEST_SAMPLES = 600
 const [MIN_FINAL_STATE_MS, MAX_FINAL_STATE_MS] = [1_000, 7_000]
 const MODEL_TONES = { passed: 'healthy', failed: 'failed', inconclusive: 'waiting' } as const
 const POOL_TONES: readonly TimelineTone[] = ['healthy', 'ending', 'failed', 'starting']
@@ -346,122 +349,6 @@ function plotLaneCounts(label: string, lanes: readonly TimelineLane[], tones: re
     return [simultaneous[0].atMs, [...counts]] as const
   })
   return { label, tones: layers.map(({ tone }) => tone), versions: layers.map(({ version }) => version), samples }
-}
-
-/** The layers of a plot of requests, from the bottom up. */
-const COUNTERS = ['failed', 'succeeded'] as const
-
-interface CountedRequest extends TracedTrafficResult {
-  readonly atMs: number
-}
-
-/** Turns `web:80/cart` into `/cart at web:80`. The path comes first, because a long label is truncated. */
-const formatUrlLabel = (url: string): string => url.replace(/^([^/]+)(\/.*)$/, '$2 at $1')
-
-/**
- * Lists the results of one traffic generator after the other, so that the plots are in the order of their starts.
- * If a host has traffic to several ports or paths, each is a target of its own.
- */
-function listRequestResults(trace: ClusterTrace): CountedRequest[] {
-  const getGenerator = ({ step }: TracedTrafficResult): number => trace.steps[step]?.actor ?? -1
-  return groupBy(trace.trafficResults, ({ target }) => target)
-    .flatMap((results) => {
-      const hasSeveralUrls = results.some(({ url }) => url !== results[0].url)
-      return results.map((result) => ({
-        ...result,
-        ...(hasSeveralUrls && { target: formatUrlLabel(result.url ?? result.target) }),
-        atMs: trace.getTimeMs(result.step),
-      }))
-    })
-    .sort((a, b) => getGenerator(a) - getGenerator(b))
-}
-
-/** Plots the failed and successful requests of `cluster.traffic` to each target, at the time of their result. */
-function plotRequests(
-  trace: ClusterTrace,
-  all: readonly CountedRequest[],
-  startMs: number,
-  endMs: number,
-  isInteractive: boolean,
-): TimelinePlot[] {
-  const periods = listUnskippedPeriods(trace, startMs, endMs)
-  const unskippedMs = periods.reduce((sum, [fromMs, toMs]) => sum + toMs - fromMs, 0)
-  const intervalMs = 1_000 * Math.ceil((unskippedMs + 1) / 1_000 / MAX_REQUEST_SAMPLES)
-  const toIndex = (atMs: number): number => Math.floor((atMs - startMs) / intervalMs)
-  // An interval that a skip cuts short has no sample unless a request failed, so the previous rate goes on.
-  const indexes = periods.flatMap(([fromMs, toMs]) => {
-    const first = Math.ceil((fromMs - startMs) / intervalMs)
-    const end = toMs === endMs ? toIndex(toMs) + 1 : toIndex(toMs)
-    return Array.from({ length: end - first }, (_, i) => first + i)
-  })
-  return groupBy(all, ({ target }) => target).flatMap((results) => {
-    const rates = new Map(indexes.map((index) => [index, COUNTERS.map(() => 0)]))
-    const totals = COUNTERS.map(() => 0)
-    for (const { atMs, counter } of results) {
-      if (atMs < startMs || atMs > endMs) continue
-      const index = COUNTERS.indexOf(counter)
-      const rate = rates.get(toIndex(atMs)) ?? COUNTERS.map(() => 0)
-      if (counter === 'failed') rates.set(toIndex(atMs), rate)
-      rate[index] = (rate[index] ?? 0) + 1_000 / intervalMs
-      totals[index] = (totals[index] ?? 0) + 1
-    }
-    const [failed = 0, succeeded = 0] = totals
-    const isWorthPlotting = failed > 0 || succeeded > 1
-    if (!isWorthPlotting) return []
-    const failures = results.filter(({ counter, atMs }) => counter === 'failed' && atMs >= startMs && atMs <= endMs)
-    const links = groupBy(failures, ({ atMs }) => toIndex(atMs)).map(([{ atMs, step }]) => {
-      const fromMs = startMs + toIndex(atMs) * intervalMs
-      return { startMs: fromMs, endMs: Math.min(endMs, fromMs + intervalMs), step, label: 'Show a failed request' }
-    })
-    return {
-      label: `${failed} of ${failed + succeeded} failed: ${results[0].target}`,
-      tones: ['failed', 'healthy'] as const,
-      ...(isInteractive && { links }),
-      samples: [...rates].sort(([a], [b]) => a - b).map(([i, values]) => [startMs + i * intervalMs, values] as const),
-    }
-  })
-}
-
-/** Plots the median duration of the requests that end in each interval, and above it the 99th percentile. */
-function plotLatencies(all: readonly CountedRequest[], startMs: number, endMs: number): TimelinePlot[] {
-  const shown = all.filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
-  const busySeconds = new Set(shown.map(({ atMs }) => Math.floor(atMs / 1_000))).size
-  const intervalMs = 1_000 * Math.ceil(busySeconds / MAX_REQUEST_SAMPLES)
-  const toIndex = ({ atMs }: CountedRequest): number => Math.floor((atMs - startMs) / intervalMs)
-  const isSlowResponse = ({ counter, durationMs }: CountedRequest) =>
-    counter === 'succeeded' && durationMs >= MIN_PLOTTED_LATENCY_MS
-  return groupBy(shown, ({ target }) => target).flatMap((results) => {
-    if (!results.some(isSlowResponse)) return []
-    const samples = new Map<number, readonly number[]>()
-    for (const interval of groupBy(
-      results.toSorted((a, b) => a.atMs - b.atMs),
-      toIndex,
-    )) {
-      const histogram = interval.reduce((sum, { durationMs }) => addLatency(sum, durationMs), EMPTY_HISTOGRAM)
-      const { p50, p99 } = summarizeLatency(histogram)
-      const atMs = startMs + toIndex(interval[0]) * intervalMs
-      // The layers of a plot are stacked, so the upper one is the difference.
-      samples.set(atMs, [p50, p99 - p50])
-      // The next interval replaces this sample if it has requests.
-      samples.set(Math.min(endMs, atMs + intervalMs), [0, 0])
-    }
-    return { label: `p50 and p99: ${results[0].target}`, tones: ['median', 'tail'] as const, samples: [...samples] }
-  })
-}
-
-/** Lists the periods between the skips of idle time. */
-function listUnskippedPeriods(trace: ClusterTrace, startMs: number, endMs: number): [fromMs: number, toMs: number][] {
-  const skips = trace.listSkips().filter(({ fromMs, toMs }) => toMs > startMs && fromMs < endMs)
-  return [startMs, ...skips.map(({ toMs }) => toMs)]
-    .map((fromMs, i): [number, number] => [fromMs, skips[i]?.fromMs ?? endMs])
-    .filter(([fromMs, toMs]) => fromMs <= toMs)
-}
-
-/** Returns the times at which the failures in a plot of requests begin and end. */
-function listOutageBoundsMs({ samples }: TimelinePlot): number[] {
-  const first = samples.findIndex(([, [failed]]) => failed !== 0)
-  const last = samples.findLastIndex(([, [failed]]) => failed !== 0)
-  return first < 0 ? [] : [samples[first], samples[last + 1]].flatMap((sample) => sample?.[0] ?? [])
 }
 
 /** A measurement of one object over time, as a manifest check reports it. Failed requests are cumulative. */

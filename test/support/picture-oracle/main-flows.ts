@@ -6,7 +6,7 @@ import { layoutStatechartView, type StatechartLayout } from '#runtime/diagrams/s
 import { areInParallelRegions, listInitialStatePaths, type Statechart } from '#runtime/diagrams/statechart/model'
 import { renderStatechartSvg } from '#runtime/diagrams/statechart/render-svg'
 import { isReachable, isTransientNode, type StatechartViewNode } from '#runtime/diagrams/statechart/view'
-import { listVisitedStates } from '#runtime/inspection/summaries/component-state'
+import { findStatesAroundChange, listVisitedStates } from '#runtime/inspection/summaries/component-state'
 import type { RecordedTrace } from '#runtime/inspection/trace/trace'
 import { findBox, formatMove, handlesError, isDrawn, isOnSidePath, UNDRAWN_MOVES } from './flow-moves.ts'
 import type { PictureRule } from './types.ts'
@@ -104,7 +104,7 @@ export async function listFlowPictures(trace: RecordedTrace) {
       pictures.set(key, svg)
       const litBoxes = flow.nodes.filter(({ state }) => svg.includes(` active" data-state="${state?.path}"`))
       const litArrows = flow.edges.filter((_, id) => svg.includes(`"taken" data-transitions="${id}"`))
-      result.push({ ...moment, address, statechart, flow, litBoxes, litArrows, remark })
+      result.push({ ...moment, actor, address, statechart, flow, litBoxes, litArrows, remark })
     }
   }
   return result
@@ -167,6 +167,21 @@ function* checkCaptions(
   }
 }
 
+/** An actor that has ended in the same box as the one that made the latest change at its address shows that change. */
+function* checkEndedActor(trace: RecordedTrace, picture: FlowPicture): Generator<string> {
+  const { actor, statechart, flow, path, step, latestMove } = picture
+  if (findBox(flow, path)?.state?.type !== 'final' || latestMove?.tookSidePath) return
+  const change = findStatesAroundChange(trace, actor, step)
+  const work = change?.before.map((each) => findBox(flow, each)).findLast(Boolean)
+  if (work === undefined || ![change?.before.at(-1), change?.after.at(-1)].includes(path)) return
+  const visited = listVisitedStates(trace, actor, step)
+  const { layout, overlay } = markLatestPass(flow, statechart, visited, trace.getStates(actor, step), change)
+  const lit = overlay.takenTransitions.flatMap((id) => layout.edges[id] ?? [])
+  const isSkipped = layout.nodes.some((node) => node.id === work.id && node.isSkipped)
+  const isLit = !isSkipped && lit.some(({ source, target }) => source === work.id || target === work.id)
+  if (!isLit && lit.length > 0) yield `${path} hides the work of "${work.title}"`
+}
+
 /** Returns each kind of disagreement once, with its first occurrence. */
 export function findWrongFlows(trace: RecordedTrace, flowPictures: readonly FlowPicture[]): string[] {
   const problems = new Map<string, string>()
@@ -176,6 +191,7 @@ export function findWrongFlows(trace: RecordedTrace, flowPictures: readonly Flow
       ...checkArrows(picture),
       ...checkEnd(picture),
       ...checkCaptions(trace, picture),
+      ...checkEndedActor(trace, picture),
     ]) {
       const sentence = `In the main flow of ${picture.statechart.id}, ${problem}`
       if (!problems.has(sentence)) problems.set(sentence, `${sentence} (${picture.address}, step ${picture.step}).`)

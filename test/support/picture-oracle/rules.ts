@@ -5,6 +5,7 @@ import { checkMainFlows } from './main-flows.ts'
 import { checkPodStates } from './pod-states.ts'
 import { checkPodVersions } from './pod-versions.ts'
 import { checkSequenceRows } from './sequence-rows.ts'
+import { checkRequestRates, checkRestartLabels } from './timeline-numbers.ts'
 import type { PictureRule, Story } from './types.ts'
 import { checkWrites } from './writes.ts'
 
@@ -15,6 +16,8 @@ const RULES: readonly PictureRule[] = [
   checkSequenceRows,
   checkMainFlows,
   checkComponentStates,
+  checkRequestRates,
+  checkRestartLabels,
 ]
 
 /** Runs a story, and returns where its pictures disagree with the run. */

@@ -32,6 +32,7 @@ export function findWrongRows(trace: ClusterTrace, diagram: SequenceDiagram): st
     ...checkFailures(trace, rows, diagram.messages),
     ...checkHealthChecks(trace, messages),
     ...checkWaits(diagram.messages),
+    ...checkFolds(diagram.messages),
   ]
 }
 
@@ -200,6 +201,18 @@ function* checkHealthChecks(trace: ClusterTrace, all: readonly SequenceMessage[]
       yield `no row says that ${change.node} becomes ${change.after} at step ${change.step}`
   for (const row of rows)
     if (!changes.some((change) => tells(row, change))) yield `${describeRow(row)} is no change of a node's health`
+}
+
+/** Each step that a fold lists as similar has a hidden row between the same parties. Only a first round has watches. */
+function* checkFolds(rows: readonly SequenceMessage[]) {
+  const identify = ({ from, to, isFailure = false }: SequenceMessage): string => [from, to, isFailure].join()
+  for (const fold of rows) {
+    const ranges = /more steps like ([\d–, ]+)$/.exec(fold.label)?.[1]?.split(', ') ?? []
+    const hidden = new Set(fold.folded?.map(identify))
+    for (const [first = 0, last = first] of ranges.map((range) => range.split('–').map(Number)))
+      for (const row of rows.filter(({ number = 0, kind }) => first <= number && number <= last && kind !== 'watch'))
+        if (!hidden.has(identify(row))) yield `${describeRow(fold)} hides nothing like "${row.label}"`
+  }
 }
 
 /** Each wait has a reason without the name of an event, unless the test has ended it, or nothing was awaited. */

@@ -7,7 +7,7 @@
  * trace, which is the record of the run.
  */
 import { deepEqual } from '#base/collections/equality'
-import type { SequenceMessage } from '#runtime/diagrams/sequence'
+import { listRepeatedRanges, type SequenceMessage } from '#runtime/diagrams/sequence'
 import { type ClusterTrace, findLastAtMost } from '../../trace/trace.ts'
 import { listSequenceEvents } from './events.ts'
 import { formatNames, shortenNames } from './names.ts'
@@ -19,6 +19,7 @@ import { describeFoldedWaits, formatSpan, MIN_WAIT_MS } from './waits.ts'
 /** A shorter error is easier to read again than to look up. */
 const MIN_REFERENCED_ERROR_LENGTH = 60
 const MAX_LISTED_RENAMINGS = 2
+const MAX_LISTED_RANGES = 4
 
 /** Repetitions that directly follow each other. */
 interface Fold {
@@ -29,6 +30,13 @@ interface Fold {
 
 const toMessage = ({ facts, ...message }: Row): SequenceMessage => message
 const formatRange = (first: number, last: number): string => (first === last ? `${first}` : `${first}–${last}`)
+
+/** Returns `3–6` if all of these steps have recurred, `3, 5–6` if some have, and `some of 3–40` in place of a long list. */
+function formatRepeatedSteps(fold: Required<Pick<SequenceMessage, 'repeats' | 'unrepeated'>>): string {
+  const ranges = listRepeatedRanges(fold)
+  if (ranges.length > MAX_LISTED_RANGES) return `some of ${formatRange(...fold.repeats)}`
+  return ranges.map((range) => formatRange(...range)).join(', ')
+}
 
 const formatSteps = (numbers: readonly number[]): string =>
   `${numbers.length === 1 ? 'step' : 'steps'} ${formatNames(numbers.map(String))}`
@@ -112,6 +120,7 @@ function toFoldRow(
   rows: readonly Row[],
   { start, end, rounds }: Fold,
   drawn: ReadonlyMap<number, Row>,
+  finder: RepetitionFinder,
 ): SequenceMessage {
   const hidden = rows.slice(start, end)
   const { step, atMs, to } = rows[start] as Row
@@ -124,7 +133,9 @@ function toFoldRow(
   const range = formatRange(first, last)
   const times = rounds.length === 1 ? '' : `, ${rounds.length} times`
   const again = first === last ? `Step ${first} again, ${hidden.length} times` : `Steps ${range} again${times}`
-  const label = isExact ? again : `${hidden.length} more steps like ${range}`
+  const repeats = [first, last] as const
+  const unrepeated = isExact ? [] : finder.listUnrepeated(repeats, start, end)
+  const label = isExact ? again : `${hidden.length} more steps like ${formatRepeatedSteps({ repeats, unrepeated })}`
   const hasNewNames = rounds.some(({ renamed }) => renamed?.length !== 0)
   const details =
     isExact && rounds.length === 1 ? [describeRenaming(rounds[0], hidden)] : summarizeRows(hidden, hasNewNames)
@@ -142,7 +153,8 @@ function toFoldRow(
     kind: 'fold',
     label,
     ...(sublabel && { sublabel }),
-    repeats: [first, last],
+    repeats,
+    ...(unrepeated.length > 0 && { unrepeated }),
     folded,
   }
 }
@@ -191,5 +203,5 @@ export function foldRows(trace: ClusterTrace, rows: readonly Row[]): SequenceMes
       parts.push(fold)
     }
   }
-  return referToErrors(parts.map((part) => ('rounds' in part ? toFoldRow(trace, rows, part, drawn) : part)))
+  return referToErrors(parts.map((part) => ('rounds' in part ? toFoldRow(trace, rows, part, drawn, finder) : part)))
 }

@@ -75,6 +75,8 @@ export class RepetitionFinder {
   private readonly patterns: readonly (Pattern | undefined)[]
   /** By index, the number of each row that has been drawn. */
   private readonly numbers = new Map<number, number>()
+  /** The indexes of the rows that have been drawn, in the order of their numbers. */
+  private readonly indexes: number[] = []
   private readonly indexesByText = new Map<string, number[]>()
   /** Has only the rows since the last banner. */
   private readonly numbersByShape = new Map<string, number>()
@@ -93,7 +95,7 @@ export class RepetitionFinder {
       this.numbersByShape.clear()
       return undefined
     }
-    const number = this.numbers.size + 1
+    const number = this.indexes.push(index)
     this.numbers.set(index, number)
     this.numbersByShape.set(pattern.shape, number)
     this.indexesByText.set(
@@ -126,6 +128,23 @@ export class RepetitionFinder {
     const source = this.indexesByText.get(pattern.text)?.findLast((each) => deepEqual(this.patterns[each], pattern))
     const number = this.numbers.get(source ?? -1) ?? 0
     return first <= number && number <= last ? { length: 1, repeats: [number, number], renamed: [] } : undefined
+  }
+
+  /** Lists the numbers of the drawn rows in a range that no row from `start` to before `end` resembles. */
+  listUnrepeated([first, last]: Repetition['repeats'], start: number, end: number): number[] {
+    const hidden = this.patterns.slice(start, end).flatMap((pattern) => pattern ?? [])
+    const recurring = new Set(hidden.flatMap(({ text, shape }) => [text, shape]))
+    const unrepeated: number[] = []
+    let isRepeated = true
+    for (let number = last; number >= first; number--) {
+      const index = this.indexes[number - 1] ?? -1
+      const { text = '', shape = '' } = this.patterns[index] ?? {}
+      // Only the first round has watch arrows, so such an arrow recurs if the row that it leads to does.
+      const leadsToRepeatedRow: boolean = this.rows[index]?.kind === 'watch' && isRepeated
+      isRepeated = leadsToRepeatedRow || recurring.has(text) || recurring.has(shape)
+      if (!isRepeated) unrepeated.push(number)
+    }
+    return unrepeated.reverse()
   }
 
   /** Matches a row that is repeated on its own, as when a component polls. */

@@ -171,3 +171,31 @@ test.each([
 ])('"%s" and "%s" are in parallel regions: %s', (first, second, expected) => {
   expect(areInParallelRegions(statechart, first, second)).toBe(expected)
 })
+
+const oneShot = describeStatechart(
+  createMachine({
+    meta: {
+      slide: {
+        states: { check: 'Check', attach: 'Attach', done: 'Done', rejected: 'Rejected' },
+        arrows: { 'check > attach > done': '', 'check > done': 'nothing to do', 'check > rejected': 'invalid' },
+      },
+    },
+    initial: 'check',
+    states: {
+      check: { on: { work: 'attach', rest: 'done', reject: 'rejected' } },
+      attach: { on: { go: 'done' } },
+      done: { type: 'final' },
+      rejected: { type: 'final' },
+    },
+  }),
+)
+
+test.each([
+  ['has found nothing to do shows the work of its predecessor', 'done', ['state:attach', 'state:done']],
+  ['has ended otherwise than its predecessor shows its own pass', 'rejected', ['state:rejected']],
+])('an actor that %s', (_, end, targets) => {
+  const view = createSelectedStepsView(oneShot) ?? expect.unreachable()
+  const change = { atMs: 0, before: ['check', 'attach'], after: ['done'] }
+  const { overlay } = markLatestPass(view, oneShot, ['check', end], [end], change)
+  expect(overlay.takenTransitions.map((id) => view.edges[id]?.target)).toEqual(targets)
+})

@@ -83,6 +83,11 @@ test.each<[string, Partial<TimelineSegment>[], string[]]>([
     ['↑ Error ⇄ CrashLoopBackOff, 2 restarts'],
   ],
   [
+    'no restart that only a dot had',
+    [failure('Unready'), { ...failure('Unready, 1 restart'), endMs: 1.01 }, { startMs: 1.01, endMs: 45 }],
+    ['↑ Unready'],
+  ],
+  [
     'failures that do not repeat',
     [failure('ErrImagePull'), failure('ImagePullBackOff'), { endMs: 45 }],
     ['↑ ErrImagePull › ImagePullBackOff'],
@@ -122,6 +127,14 @@ test.each<[string, Partial<TimelineSegment>[], string[]]>([
   const texts = readText(svg).split('|')
   expect(texts.filter((text) => text.includes('↑'))).toEqual(labels)
   expect(findTextDefects(svg)).toEqual([])
+})
+
+test('a single name with a count points to the bar that had this count', () => {
+  const findArrowX = (first: string): number => {
+    const svg = renderTimelineSvg(createDiagram([failure(first), failure('Error, 2 restarts'), { endMs: 45 }]))
+    return Number(/ x="([\d.]+)"[^>]*>↑ Error, 2 restarts/.exec(svg)?.[1])
+  }
+  expect(findArrowX('Error, 1 restart')).toBeGreaterThan(findArrowX('Error, 2 restarts'))
 })
 
 test('short bars that several lanes of a section have are named once', () => {
