@@ -6,13 +6,12 @@ export interface FaultAnnouncement {
   readonly type: 'announce'
   readonly faultId: number
   readonly isEnd?: boolean
+  /** Set if the announcement only extends an active fault to a new container. */
+  readonly isContinuation?: true
   readonly text: string
   /** The address of a controller that is stopped, or with `isEnd` started, while its process goes on. */
   readonly controller?: string
 }
-
-/** Begins the text of an announcement that only extends an active fault to a new container. */
-export const CONTINUATION_PREFIX = 'continue: '
 
 /** Returns undefined for any other event. */
 export const getAnnouncement = (event: EventObject): FaultAnnouncement | undefined =>

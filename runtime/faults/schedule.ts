@@ -24,7 +24,7 @@ import { recordStatesAtFault } from '#runtime/actor-system/processes/supervision
 import { toPodName } from '#runtime/cluster-state/names/pod-name'
 import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membership'
 import { listHits } from './aim.ts'
-import { CONTINUATION_PREFIX, type FaultAnnouncement } from './announcement.ts'
+import type { FaultAnnouncement } from './announcement.ts'
 import type { FaultContext, FaultEffect, FaultOwner } from './definition.ts'
 import { reportDnsFaults } from './dns-disturbance.ts'
 import { planPowerLoss } from './kinds/hosts.ts'
@@ -263,7 +263,7 @@ export class FaultSchedule {
       targets: planned.map(({ target }) => target),
       ...(definition.isLasting?.(fault, this.cluster) && { isLasting: true }),
     })
-    this.announce(id, '')
+    this.announce(id, 'start')
     reportDnsFaults(this.cluster, this.get(id), this.all)
     for (const effect of planned) effect.apply(this.getContext(id))
     if (endsAtMs !== undefined && !definition.isInstant) this.setTimer('end', id, endsAtMs)
@@ -273,7 +273,7 @@ export class FaultSchedule {
   deactivate(id: number): void {
     const { fault, effects, status } = this.get(id)
     if (status === 'active') this.update(id, { endedAtMs: this.cluster.system.now })
-    if (status === 'active' && !getFaultBehaviour(fault).isInstant) this.announce(id, 'end: ')
+    if (status === 'active' && !getFaultBehaviour(fault).isInstant) this.announce(id, 'end')
     this.update(id, { status: 'ended', effects: [] })
     if (status === 'active') reportDnsFaults(this.cluster, this.get(id), this.all)
     for (const { effect } of effects) this.revert(effect, this.getContext(id))
@@ -358,16 +358,23 @@ export class FaultSchedule {
       pods: addPods(pods, added),
       effects: [...effects, ...active],
     })
-    this.announce(id, CONTINUATION_PREFIX, addPods(undefined, added))
+    this.announce(id, 'continue', addPods(undefined, added))
     for (const effect of added) effect.apply(this.getContext(id))
   }
 
   /** Reports the start, continuation or end of a fault whose effects would not show in timelines. */
-  private announce(id: number, prefix: '' | typeof CONTINUATION_PREFIX | 'end: ', pods = this.get(id).pods): void {
+  private announce(id: number, phase: 'start' | 'continue' | 'end', pods = this.get(id).pods): void {
     const { fault } = this.get(id)
     if (!getFaultBehaviour(fault).isAnnounced) return
+    const prefix = phase === 'start' ? '' : `${phase}: `
     const text = `${prefix}${describeFault(nameChosenPods({ fault, pods }))}`
-    const event: FaultAnnouncement = { type: 'announce', faultId: id, isEnd: prefix === 'end: ', text }
+    const event: FaultAnnouncement = {
+      type: 'announce',
+      faultId: id,
+      isEnd: phase === 'end',
+      ...(phase === 'continue' && { isContinuation: true }),
+      text,
+    }
     this.cluster.system.operate({ op: 'fault', event })
   }
 

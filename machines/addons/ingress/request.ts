@@ -1,8 +1,5 @@
 import type { HttpRequestMessage } from '#protocol/packet'
 
-/** Ends the detail of the hop at which an HTTPS request was redirected. */
-export const HTTPS_REDIRECT_SUFFIX = ' over HTTPS'
-
 /** What routing reads of a request. */
 export interface RoutedRequest extends HttpRequestMessage {
   /** In lower case, and without a port. */

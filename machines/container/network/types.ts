@@ -13,6 +13,7 @@ import type {
   Packet,
   PacketPayload,
   PacketReply,
+  RouteBackend,
   RouteFailure,
   SocketPeer,
 } from '#protocol/packet'
@@ -89,6 +90,8 @@ export interface RequestFailure {
   readonly missingRule?: MissingProxyRule
   /** Set if the request went through a route whose controller differs from ingress-nginx, and no pod answered it. */
   readonly route?: RouteFailure
+  /** @internal Set if the ingress controller has chosen a backend, but had no pod to pass the request to. */
+  readonly backend?: RouteBackend | undefined
   /** The request's host, path and other details, if it failed because the ingress controller had no rule for it. */
   readonly unrouted?: {
     readonly host: string

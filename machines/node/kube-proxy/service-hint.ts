@@ -1,16 +1,13 @@
 /** A correct NetworkPolicy denies a connection that a wrong Service has sent to another pod or port. */
 import type { Packet, PodIdentity } from '#protocol/packet'
 
-/** Matches the name in the proxy's `→ Service NAME:PORT` and in kube-proxy's `(NAMESPACE/NAME:PORT)`. */
-const SERVICE_NAME = /(?:→ Service |\([\w-]+\/)([\w-]+)[^(]*$/
-
 /** Names the Service that has chosen the packet's destination, if that pod does not declare the port. */
 export function describeUndeclaredTarget(
   { hops, port }: Pick<Packet, 'hops' | 'port'>,
   destination: PodIdentity | undefined,
 ): string | undefined {
   const choice = hops.findLast(({ hop }) => hop === 'service' || hop === 'ingress')
-  const name = choice?.detail.match(SERVICE_NAME)?.[1]
+  const name = choice?.backend?.service ?? choice?.servicePort?.split(/[/:]/)[1]
   if (name === undefined || destination?.spec === undefined) return undefined
   const { containers, initContainers = [] } = destination.spec
   const declared = [...containers, ...initContainers]

@@ -163,6 +163,8 @@ export interface Status {
    * HTTP.
    */
   readonly isContainerDown?: true
+  /** @internal Set if a fault has made up this response, in place of the API server. This field is not sent over HTTP. */
+  readonly isInjected?: true
   /**
    * Names another Kubernetes version that would accept the refused request. Over HTTP, this hint is sent as a warning.
    */

@@ -14,7 +14,6 @@ import { matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { parseTime } from '#base/time/time'
 import { STANDARD_STORAGE_CLASS } from '#machines/addons/local-path-provisioner/default-class'
-import { hasVolumeNodeConflict } from '#machines/control-plane/kube-scheduler/plugins/volume-binding'
 import { resolveContainerPort } from '#machines/node/kubelet/pod/start-container'
 import { findMissingObjects } from '#manifests/placeholders'
 import { getManifestId } from '#manifests/source-position'
@@ -40,6 +39,7 @@ import {
   formatName,
   toDetails,
 } from './blocker.ts'
+import { listNodesWithRoom } from './candidate-nodes.ts'
 import { awaitsProvisioning, diagnosePodClaims } from './claims.ts'
 import { describeScaleUp } from './cluster-autoscaler.ts'
 
@@ -130,18 +130,20 @@ function diagnoseScheduling(reader: DiagnosisReader, pod: Pod): Blocker[] {
   return [
     ...block('Unschedulable', pod, `kube-scheduler finds no node for ${name}: ${omitPostFilterMessage(message)}`),
     ...toDetails(pod, ...getPodClaims(pod).flatMap((claim) => describeVolumeNodes(reader, pod, claim.name))),
-    ...toDetails(pod, ...adviseOnLocalVolumes(reader, pod, message)),
+    ...toDetails(pod, ...adviseOnLocalVolumes(reader, pod)),
     ...toDetails(pod, ...describeUntoleratedTaints(pod, reader.list('nodes'), reader.list('persistentvolumeclaims'))),
     ...(constraints === '' ? [] : toDetails(pod, `${name} asks for ${constraints}`)),
     ...describeScaleUp(reader.readAutoscaler(), pod).flatMap((line) => block('NoNewNode', pod, line)),
   ]
 }
 
+const findVolumeNodeTerms = (reader: DiagnosisReader, volumeName: string | undefined) =>
+  reader.get('persistentvolumes', volumeName)?.spec?.nodeAffinity?.required?.nodeSelectorTerms
+
 /** Names the nodes to which a bound volume limits its pod, which the scheduler's message does not. */
 function describeVolumeNodes(reader: DiagnosisReader, pod: Pod, claimName: string): string[] {
   const claim = reader.get('persistentvolumeclaims', claimName, pod.metadata.namespace)
-  const terms = reader.get('persistentvolumes', claim?.spec?.volumeName)?.spec?.nodeAffinity?.required
-    ?.nodeSelectorTerms
+  const terms = findVolumeNodeTerms(reader, claim?.spec?.volumeName)
   if (claim === undefined || terms === undefined) return []
   const nodes = reader.list('nodes')
   const names = nodes.filter((node) => matchesNodeSelectorTerms(terms, node)).map(({ metadata }) => metadata.name)
@@ -160,14 +162,18 @@ function describeVolumeNodes(reader: DiagnosisReader, pod: Pod, claimName: strin
 const formatNodeRequirement = ({ key, operator, values }: core.NodeSelectorRequirement): string =>
   `${key} ${operator}${values ? ` (${values.join(', ')})` : ''}`
 
-/** Suggests the `cloud` option if a volume of the default node-local class has kept the pod off a node. */
-function adviseOnLocalVolumes(reader: DiagnosisReader, pod: Pod, schedulerMessage: string): string[] {
-  if (!hasVolumeNodeConflict(schedulerMessage)) return []
+/** Suggests the `cloud` option if a volume of the default node-local class keeps the pod off a node. */
+function adviseOnLocalVolumes(reader: DiagnosisReader, pod: Pod): string[] {
   const { metadata, provisioner } = STANDARD_STORAGE_CLASS
   // A cloud may have a class of the same name.
   if (reader.get('storageclasses.storage.k8s.io', metadata.name)?.provisioner !== provisioner) return []
-  const claims = getPodClaims(pod).map(({ name }) => reader.get('persistentvolumeclaims', name, pod.metadata.namespace))
-  return claims.some((claim) => claim?.spec?.storageClassName === metadata.name) ? [LOCAL_VOLUME_HINT] : []
+  const rulesOutCandidate = getPodClaims(pod).some(({ name }) => {
+    const claim = reader.get('persistentvolumeclaims', name, pod.metadata.namespace)
+    const terms = findVolumeNodeTerms(reader, claim?.spec?.volumeName)
+    if (terms === undefined || claim?.spec?.storageClassName !== metadata.name) return false
+    return listNodesWithRoom(reader, pod).some((node) => !matchesNodeSelectorTerms(terms, node))
+  })
+  return rulesOutCandidate ? [LOCAL_VOLUME_HINT] : []
 }
 
 /** Lists what a pod requires of its node, such as `cpu=64` or `host port 80`. */

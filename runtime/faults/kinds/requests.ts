@@ -324,18 +324,13 @@ const REASONS: Readonly<Record<number, string>> = {
   504: 'Timeout',
 }
 
-const INJECTED_PREFIX = 'injected by orrery fault'
-
-/** Whether a fault has made up this response, in place of the API server. */
-export const isInjectedStatus = ({ message }: Status): boolean => message.includes(INJECTED_PREFIX)
-
 /** Answers a request with an error in the server's name, so that the server never sees the request. */
 function reject(
   { request, client, number, faultId, perform }: Exchange<ServedRequest>,
   kind: string,
   code: number,
 ): false {
-  const message = `${INJECTED_PREFIX} ${faultId} (${kind})`
+  const message = `injected by orrery fault ${faultId} (${kind})`
   if (isExternalRequest(request)) {
     const failure: ExternalFailure = { type: 'external.failure', code, reason: REASONS[code] ?? '', message }
     perform([respond(client, number, failure)])
@@ -343,7 +338,7 @@ function reject(
   }
   const reason = code === 409 && request.verb === 'create' ? 'AlreadyExists' : (REASONS[code] ?? '')
   const details = code === 429 ? { retryAfterSeconds: 1 } : undefined
-  const status = newFailureStatus(code, reason, message, details)
+  const status: Status = { ...newFailureStatus(code, reason, message, details), isInjected: true }
   perform(rejectRequest(request, client, number, status))
   return false
 }

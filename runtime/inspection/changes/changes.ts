@@ -322,6 +322,8 @@ function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedCh
     ...(outage && { outage }),
     ...(faultId && { faultId }),
     ...(marker.purpose && { purpose: marker.purpose }),
+    ...(marker.isContinuation && { isContinuation: true }),
+    ...(marker.isLoad && { isLoad: true }),
     ...(marker.endsFault && { endsFault: true }),
     ...(marker.isScaleDown && { isScaleDown: true }),
     ...(failedZone && { failedZone }),

@@ -52,6 +52,10 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
   readonly isRollback?: boolean
   /** What a command is for. */
   readonly purpose?: CommandPurpose
+  /** @internal Whether a command is a call of `cluster.load`, which the simulator carries out with an annotation. */
+  readonly isLoad?: boolean
+  /** @internal Whether a fault only extends to a new container. */
+  readonly isContinuation?: boolean
   /** Whether a pod was deleted through the Eviction API. */
   readonly isEviction?: boolean
   /** What a rejected or intercepted request was to do, such as `create` or `evict`. */

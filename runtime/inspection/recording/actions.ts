@@ -49,10 +49,10 @@ import { formatUtilization } from '#runtime/cluster-state/diagnosis/cluster-auto
 import { formatCrashCause } from '#runtime/cluster-state/queries/programs'
 import type { Interception } from '#runtime/faults/observers'
 import { describeRequests } from '#runtime/faults/targets'
-import { formatCommandError } from '../trace/command-failures.ts'
+import { describeCommandError } from '../trace/command-failures.ts'
 import type { TimelineMarker, TracedAction, TraceStepDetails } from '../trace/trace.ts'
 import { findFailedLaunch, listCloudCalls } from './cloud-calls.ts'
-import { findHelmStart, formatKubectlCommand, isKubectlCommand } from './labels.ts'
+import { findHelmStart, formatKubectlCommand, isKubectlCommand, isLoadCommand } from './labels.ts'
 
 type Action = Omit<TracedAction, 'step'>
 
@@ -305,10 +305,11 @@ export function listCommandMarkers(record: TraceRecord): Omit<TimelineMarker, 's
   if (helm !== undefined) return [{ kind: 'command', ...helm }]
   if (!isKubectlCommand(machine, to) || !kubectlActor.matches(to)) return []
   const { exitCode, stderr = '' } = findSentEvent<KubectlFinished>(record, 'kubectl.finished') ?? {}
-  const failures = exitCode ? [{ kind: 'warning', text: formatCommandError('kubectl', stderr) } as const] : []
+  const failures = exitCode ? [{ kind: 'warning', ...describeCommandError('kubectl', stderr) } as const] : []
   if (event.type !== ACTOR_START_EVENT) return failures
   const { command } = Reflect.get(event, 'input') as KubectlInput
-  return [{ kind: 'command', text: formatKubectlCommand(command), purpose: findCommandPurpose(command) }, ...failures]
+  const start = { kind: 'command', text: formatKubectlCommand(command), purpose: findCommandPurpose(command) } as const
+  return [isLoadCommand(command) ? { ...start, isLoad: true } : start, ...failures]
 }
 
 /** Returns the reason that an actor has for the write that it sends in a step, if its context states one. */

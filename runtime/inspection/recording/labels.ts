@@ -124,6 +124,9 @@ function formatLoadCommand(line: string): string | undefined {
   return annotation.startsWith(prefix) ? `load ${target}: ${annotation.slice(prefix.length)}` : undefined
 }
 
+export const isLoadCommand = (command: KubectlCommand): boolean =>
+  command.command === 'line' && formatLoadCommand(redactCommandLine(command)) !== undefined
+
 export function formatKubectlCommand(command: KubectlCommand): string {
   if (command.command === 'line') {
     const line = redactCommandLine(command)

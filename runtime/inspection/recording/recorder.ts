@@ -49,7 +49,7 @@ import { TemplateHistory } from '../changes/rollbacks.ts'
 import { getRedactor, learnCommand, learnNotedSecrets, learnOperation } from '../redaction/cluster-redactor.ts'
 import { omitSecretValues, type SecretRedactor } from '../redaction/redact.ts'
 import { redactChunk } from '../redaction/redact-chunk.ts'
-import { formatCommandError } from '../trace/command-failures.ts'
+import { describeCommandError } from '../trace/command-failures.ts'
 import { findAffectedPart, findFailedZone, isRepair, shrinksPool, toOutage } from '../trace/outages.ts'
 import { RequestTracker } from '../trace/program-requests.ts'
 import {
@@ -536,7 +536,7 @@ export class TraceRecorder {
     this.addMarker({
       step,
       kind: 'warning',
-      text: formatCommandError(program, error),
+      ...describeCommandError(program, error),
       ...(cause !== undefined && { cause }),
     })
   }
@@ -553,7 +553,7 @@ export class TraceRecorder {
     this.causes?.absences.addFault(operation, step)
     if (operation.op === 'restoreDisks' && this.objects) this.objects.restoreStep = step
     if (['fault', 'fillDisk', 'freeDisk'].includes(operation.op)) this.lastAnnouncement = step
-    const { faultId, isEnd } = (operation.op === 'fault' && getAnnouncement(operation.event)) || {}
+    const { faultId, isEnd, isContinuation } = (operation.op === 'fault' && getAnnouncement(operation.event)) || {}
     const outage = toOutage(operation)
     const affected = findAffectedPart(operation)
     const isScaleDown = shrinksPool(operation)
@@ -570,6 +570,7 @@ export class TraceRecorder {
       ...(isRepair(operation, this.system.options.diskMs) && { endsFault: true }),
       ...(outage && { outage }),
       ...(isScaleDown && { isScaleDown }),
+      ...(isContinuation && { isContinuation }),
       ...(faultId && (isEnd ? { endedFaultId: faultId } : { faultId })),
     })
     this.recordTopology(step)

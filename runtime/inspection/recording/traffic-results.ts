@@ -1,6 +1,5 @@
 /** Recognizes the steps in which a traffic generator counts the result of a request. */
 
-import { parseBackendDescription } from '#machines/addons/ingress/routing'
 import { formatRequestTarget, getRequestedHost } from '#machines/container/network/request-names'
 import type { TrafficContext, TrafficInput } from '#machines/container/network/traffic'
 import type { NetworkRequest, RequestResult } from '#machines/container/network/types'
@@ -49,6 +48,6 @@ function toTracedFailure(
   const [, namespace, service] = request.service?.split('/') ?? []
   const host = service === undefined ? (records[0]?.name ?? ip) : `${service}.${namespace}`
   // The ingress controller adds no hop to a request that it rejects.
-  const route = parseBackendDescription(hops.find(({ hop }) => hop === 'ingress')?.detail ?? reason)
+  const route = hops.find(({ hop }) => hop === 'ingress')?.backend ?? failure.backend
   return { object, reason, host, route, calls }
 }

@@ -1,20 +1,23 @@
 /** Links the failure of a command to its start, where the views draw the command. */
 import type { ClusterTrace } from './trace.ts'
 
-const ERROR_PREFIX = /^(?:kubectl|helm|kubeadm|etcdctl) failed: /
+const formatHeading = (program: string): string => `${program} failed: `
 
-/** Returns the text of the marker of a command whose exit code is not 0. */
-export const formatCommandError = (program: string, error: string): string => `${program} failed: ${error.trimEnd()}`
+/** Returns the fields of the marker of a command whose exit code is not 0. */
+export const describeCommandError = (program: string, error: string) => ({
+  failedProgram: program,
+  text: formatHeading(program) + error.trimEnd(),
+})
 
 export const formatFailedCommand = (line: string): string => `failed: ${line}`
 
 /** Lists the failed commands, each with its first and its last step, and its distinct lines of error output as one. */
 export function listCommandFailures({ markers, steps, actors }: ClusterTrace) {
-  return markers.flatMap(({ kind, step, text, cause }) => {
-    if (kind !== 'warning' || !ERROR_PREFIX.test(text)) return []
+  return markers.flatMap(({ step, text, cause, failedProgram }) => {
+    if (failedProgram === undefined) return []
     // Only kubectl is an actor, so the marker of any other program names the start.
     const start = cause ?? actors[steps[step]?.actor ?? -1]?.firstStep
-    const lines = new Set(text.replace(ERROR_PREFIX, '').split('\n'))
+    const lines = new Set(text.slice(formatHeading(failedProgram).length).split('\n'))
     return start === undefined ? [] : [{ start, end: step, error: [...lines].join(' ') }]
   })
 }

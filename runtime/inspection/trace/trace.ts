@@ -323,6 +323,12 @@ export interface TimelineMarker {
   readonly cause?: number
   /** Set where an announced fault starts, or extends to a new container. */
   readonly faultId?: number
+  /** @internal Set where an announced fault only extends to a new container. */
+  readonly isContinuation?: true
+  /** @internal Set for the command by which `cluster.load` sets or removes its annotation. */
+  readonly isLoad?: true
+  /** @internal The program of a command whose exit code is not 0. The text ends with the error output. */
+  readonly failedProgram?: string
   /** Set on the last marker of a test's run. */
   readonly verdict?: {
     readonly status: VerdictStatus

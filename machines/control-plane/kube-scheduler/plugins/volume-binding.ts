@@ -25,10 +25,6 @@ interface PreFilterState {
 
 const EARLIER_REASON_NODE_CONFLICT = 'node(s) had volume node affinity conflict'
 
-/** Whether the message of a pod's `PodScheduled` condition says that a bound volume has ruled out a node. */
-export const hasVolumeNodeConflict = (message: string): boolean =>
-  message.includes(REASON_NODE_CONFLICT) || message.includes(EARLIER_REASON_NODE_CONFLICT)
-
 export const createVolumeBindingPlugin = (hasRewordedConflict: boolean): SchedulerPlugin<PreFilterState> => ({
   name: 'VolumeBinding',
   preFilter(pod, { storage }) {

@@ -19,7 +19,7 @@ import { type ClusterTrace, findAtStep } from '../../trace/trace.ts'
 import { API_SERVER, type LaneResolver, USER_LANES } from './lanes.ts'
 import { shortenNames } from './names.ts'
 import { describeGroup, formatName, formatObjects } from './sentences.ts'
-import { getFamily, getName, getResource, isAboutPod, isAboutSlice, isLoadCommand } from './subjects.ts'
+import { getFamily, getName, getResource, isAboutPod, isAboutSlice } from './subjects.ts'
 import type { EventGroup, Row, SequenceEvent } from './types.ts'
 import { MIN_WAIT_MS } from './waits.ts'
 
@@ -99,7 +99,7 @@ function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fau
 
   const label = formatBannerLabel(trace, group)
   const row: Row = { ...position, kind: isRecovery(first) ? 'recovery' : kind, label }
-  if (isLoadCommand(first)) return { ...row, label: label.replace('load', 'the test sets the load of') }
+  if (first.isLoad) return { ...row, label: label.replace('load', 'the test sets the load of') }
   if (kind === 'command') return row
 
   const etcdLoss = row.kind === 'fault' && describeEtcdLoss(trace, group)

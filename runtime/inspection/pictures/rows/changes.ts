@@ -6,7 +6,6 @@
 
 import type { Node } from '#protocol/objects'
 import { isReady } from '#runtime/cluster-state/queries/views'
-import { CONTINUATION_PREFIX } from '#runtime/faults/announcement'
 import { listChanges } from '../../changes/changes.ts'
 import { listNoteCaptions, listNotes } from '../../changes/notes.ts'
 import { isInRange, matchesActor, type RunFilter } from '../../changes/run-filter.ts'
@@ -36,11 +35,11 @@ function isNodeStartup({ component, key, cause, revision }: SequenceEvent): bool
 /** A fault is announced again for each new container that it follows. Its first banner stands for these. */
 function omitContinuedFaults(events: readonly SequenceEvent[]): SequenceEvent[] {
   const announced = new Set<number>()
-  return events.filter(({ kind, faultId, label }) => {
+  return events.filter(({ kind, faultId, isContinuation }) => {
     if (kind !== 'fault' || faultId === undefined) return true
     const isFirst = !announced.has(faultId)
     announced.add(faultId)
-    return isFirst || !label.startsWith(CONTINUATION_PREFIX)
+    return isFirst || !isContinuation
   })
 }
 

@@ -21,7 +21,6 @@ import {
   isAboutWorkload,
   isInDeletedNamespace,
   isIntervention,
-  isLoadCommand,
   listConditions,
   readPreviousSubject,
   readSubject,
@@ -72,10 +71,10 @@ function collectEarlyProbes(events: readonly SequenceEvent[]): Set<SequenceEvent
   const early = new Set<SequenceEvent>()
   const passedAtMs = new Map<string, number>()
   for (const event of events.toReversed()) {
-    const { topic, key, container, atMs, label } = event
+    const { topic, key, container, atMs, probe, isFailure } = event
     const subject = `${key} ${container}`
     if (topic === 'start') passedAtMs.delete(subject)
-    if (label === 'readiness probe passed') passedAtMs.set(subject, atMs)
+    if (topic === 'probe' && probe === 'readiness' && !isFailure) passedAtMs.set(subject, atMs)
     if (event.isStillUnready && (passedAtMs.get(subject) ?? Infinity) - atMs <= MAX_START_UP_MS) early.add(event)
   }
   return early
@@ -223,7 +222,7 @@ export function selectEvents(
   const deciders = new Map<number, Set<string>>()
   const isDrawn = (event: SequenceEvent): boolean => {
     // Kubernetes has no request that sets a load, so the banner of the command stands alone.
-    if (event.isUserEdit && isLoadCommand(listChanges(trace)[event.cause])) return false
+    if (event.isUserEdit && listChanges(trace)[event.cause]?.isLoad) return false
     if (isRequested(event) || preconditions.has(event)) return true
     if (nodeRoutine.has(event) || earlyProbes.has(event) || isFutileCopy(trace, event)) return false
     if (event.isBackground || event.isBelowThreshold || isReleaseProgress(trace, event)) return false

@@ -31,9 +31,6 @@ export const isAboutAutoscaler = (event: Subject): boolean =>
   getResource(event) === 'horizontalpodautoscalers.autoscaling'
 export const isAboutLease = (event: Subject): boolean => getResource(event) === 'leases.coordination.k8s.io'
 export const isIntervention = ({ kind }: SequenceEvent): boolean => kind === 'command' || kind === 'fault'
-/** Whether an event is a call of `cluster.load`, which the simulator carries out with an annotation. */
-export const isLoadCommand = (event: SequenceEvent | undefined): boolean =>
-  event?.kind === 'command' && event.label.startsWith('load ')
 
 /** Returns the object as the event left it or, if it is gone, as it last was. */
 export function readSubject(

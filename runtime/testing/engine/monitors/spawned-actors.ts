@@ -22,7 +22,6 @@ import {
 } from '#runtime/actor-system/observation/trace'
 import type { ObjectQuery } from '#runtime/cluster-state/diagnosis/missed-changes'
 import { getRole } from '#runtime/cluster-state/names/component-name'
-import { isInjectedStatus } from '#runtime/faults/kinds/requests'
 import {
   describeUnlistedWatch,
   findWatchProgress,
@@ -165,5 +164,5 @@ function isExpectedStatus(status: Status): boolean {
   // A NotFound that names no object is about the resource, which is misspelt or not installed.
   const isMissingObject = isNotFound(error) && Boolean(status.details?.name)
   const isAnswer = isMissingObject || isAlreadyExists(error) || isConflict(error)
-  return isAnswer || isUnavailable(error) || isInjectedStatus(status)
+  return isAnswer || isUnavailable(error) || status.isInjected === true
 }

@@ -4,7 +4,6 @@
  */
 import { LOAD_BALANCER_NETWORK } from '#machines/addons/ingress/load-balancer'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#machines/addons/ingress/manifests'
-import { HTTPS_REDIRECT_SUFFIX } from '#machines/addons/ingress/request'
 import { getRequestedHost } from '#machines/container/network/request-names'
 import type { TrafficContext } from '#machines/container/network/traffic'
 import type { Cluster } from '#runtime/cluster/cluster'
@@ -41,9 +40,9 @@ function listRedirectChecks(cluster: Cluster): CoverageCheck[] {
     const id = `${property} from ${address}`
     // A redirect is the only success with which the proxy itself responds.
     if (!Object.keys(servers).every(isProxy)) return [{ id, problem: undefined }]
-    const rule = last?.failure ? undefined : last?.hops.findLast(({ hop }) => hop === 'ingress')?.detail
-    const fix = rule?.endsWith(HTTPS_REDIRECT_SUFFIX) ? HTTPS_ADVICE : HTTP_ADVICE
-    const message = `The traffic to ${host} never reached your pods: its only successes were redirects from ${rule ?? 'the proxy'}.`
+    const rule = last?.failure ? undefined : last?.hops.findLast(({ hop }) => hop === 'ingress')
+    const fix = rule?.isHttpsRedirect ? HTTPS_ADVICE : HTTP_ADVICE
+    const message = `The traffic to ${host} never reached your pods: its only successes were redirects from ${rule?.detail ?? 'the proxy'}.`
     const why =
       'traffic() does not follow redirects, so these requests would succeed even if your application were down.'
     return [{ id, problem: { id: `redirected-traffic:${host}`, property, message, why, fix } }]

@@ -92,6 +92,8 @@ export interface WriteFindings {
   readonly accepted?: readonly number[]
   /** Only for the reference run: see `SearchHints`. */
   readonly earlierFaults?: EarlierFaults | undefined
+  /** Set if the budget ran out during the runs without faults. */
+  readonly isCutShort?: boolean
   /** Set only for the reference run, which has no faults. */
   readonly referenceRun?: {
     /** The names of the controllers under test. */
@@ -234,9 +236,9 @@ const isFinalStateUncompared = (each: WriteResult): boolean =>
 /** Says why the runs without faults have given no reference, which they can fail to do even if each has passed. */
 function explainMissingReference(results: readonly WriteResult[]): string {
   if (results.some(hasFailed)) return 'the test fails without faults'
-  const reasons = results.flatMap(({ result }) => result.inconclusive)
-  if (reasons.every(({ message }) => message === BUDGET_SPENT.message))
-    return 'the budget ran out during the runs without faults'
+  // The budget is one reason of a run that it has cut short.
+  const hasOtherReason = results.some(({ result, found }) => result.inconclusive.length > (found?.isCutShort ? 1 : 0))
+  if (!hasOtherReason) return 'the budget ran out during the runs without faults'
   return 'the test is inconclusive without faults'
 }
 

@@ -113,7 +113,7 @@ export function* learnReference<R extends SystemRun>(setup: SearchSetup<R>): Tas
   const result = isCutShort
     ? { ...run.result, failures: [], inconclusive: [...run.result.inconclusive, BUDGET_SPENT] }
     : run.result
-  const found = { nextFaults: hasFailed || isCutShort ? [] : nextFaults, firstFaultAtMs: 0, referenceRun }
+  const found = { nextFaults: hasFailed || isCutShort ? [] : nextFaults, firstFaultAtMs: 0, isCutShort, referenceRun }
   return {
     ...setup,
     referenceRun: { ...run, result, found: { ...found, accepted: run.accepted } },

@@ -5,8 +5,8 @@ import { appPod } from '#test/support/network-policies'
 
 const toContainers = (containerPort: number) => [{ name: 'c', ports: [{ containerPort }] }]
 const POD = appPod('a', 'shop', { containers: toContainers(80), initContainers: toContainers(81) })
-const SERVICE = { hop: 'service', detail: '10.96.0.5:80 → 10.244.0.2:82 (shop/my-api:http)' } as const
-const INGRESS = { hop: 'ingress', detail: 'Ingress shop/i → Service web:80' } as const
+const SERVICE = { hop: 'service', detail: '', servicePort: 'shop/my-api:http' } as const
+const INGRESS = { hop: 'ingress', detail: '', backend: { object: 'Ingress/shop/i', service: 'web' } } as const
 const ROUTE = { hop: 'route', detail: 'node-1 → node-2' } as const
 
 test.each<[NetworkHop[], number, string | undefined]>([
