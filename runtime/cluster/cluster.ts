@@ -27,7 +27,7 @@ import type { ApiObject, DaemonSet, Deployment, Event, StatefulSet } from '#prot
 import type { ActorSystem, NoteTarget } from '#runtime/actor-system/actor-system'
 import { createRxjsScheduler } from '#runtime/actor-system/drivers/rxjs-scheduler'
 import { type ActorHandle } from '#runtime/actor-system/handles/actor-handle'
-import { reportRead } from '#runtime/actor-system/handles/reads'
+import { findListener, reportRead } from '#runtime/actor-system/handles/reads'
 import type { SpawnOptions } from '#runtime/actor-system/handles/spawn-options'
 import { trace$ } from '#runtime/actor-system/inspect/trace'
 import type { TraceRecord } from '#runtime/actor-system/observation/trace'
@@ -193,6 +193,7 @@ export class Cluster {
 
   /** Simulated time in milliseconds since power-on. */
   get now(): number {
+    findListener(this.system)?.onClockRead?.()
     return this.system.now
   }
 

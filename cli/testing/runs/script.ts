@@ -70,8 +70,8 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
     const call = {
       kind,
       beganAsWait: kind === 'wait',
-      startMs: cluster.now,
-      endMs: cluster.now,
+      startMs: cluster.clock.now,
+      endMs: cluster.clock.now,
       origin: captureStack(),
     }
     calls.push(call)
@@ -92,7 +92,7 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
         return invoke()
       } finally {
         depth--
-        if (outer !== undefined) outer.endMs = cluster.now
+        if (outer !== undefined) outer.endMs = cluster.clock.now
       }
     })
   const faultMethods = Object.getOwnPropertyNames(Object.getPrototypeOf(cluster.faults))

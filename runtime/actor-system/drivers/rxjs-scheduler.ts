@@ -12,6 +12,7 @@ import {
   withRealClock,
   withScriptClock,
 } from '../engines/xstate/script-clock.ts'
+import { findListener } from '../handles/reads.ts'
 
 /** Work that repeats without a delay, such as `interval(0)`, would stop the clock. Node.js has the same minimum. */
 const REPEAT_DELAY_MS = 1
@@ -52,7 +53,10 @@ export function findScriptClock(system: ActorSystem): ScriptClock | undefined {
   // Operators compare this time with dates, as in `timer(date)`, so it counts from the Unix epoch.
   const now = (): number => Math.floor(system.internals.options.epochMs + observerTimers.now)
   return {
-    readDate: () => system.wallClockMs,
+    readDate: () => {
+      findListener(system)?.onClockRead?.()
+      return system.wallClockMs
+    },
     scheduler: { ...createRxjsScheduler(system), now },
     noteRealTimer: (name) => void observerTimers.realTimerCalls.add(name),
   }

@@ -24,6 +24,8 @@ import type { BlindSpots } from './blind-spots.ts'
 export interface ReadListener {
   /** The present state of an actor system was read. `reportRead` calls this. */
   onSystemRead?(system: object): void
+  /** The simulated time was read, from `cluster.now` or from `Date`. The engine itself reads `system.now` or `clock.now`. */
+  onClockRead?(): void
   /**
    * Names the actor that was read. A handle calls this itself, just after it has described the read to `onOtherRead`.
    */

@@ -6,6 +6,7 @@ import { CONTROL_PLANE_ROLE } from '#machines/addons/kubeadm/manifests'
 import type { kubeletMachine } from '#machines/node/kubelet/kubelet'
 import type { core, Node, Pod } from '#protocol/objects'
 import type { ListOptions } from '../names/selection.ts'
+import { createUnexpectedlyEmptyList, getListKey } from './empty-lists.ts'
 import {
   computeLater,
   createHandle,
@@ -16,7 +17,7 @@ import {
   type ViewWithActor,
 } from './object-view.ts'
 import { type ListedPodView, POD_LISTS, withPodLists } from './pod-view.ts'
-import { createUnexpectedlyEmptyList } from './reads.ts'
+import { findObjectListener } from './reads.ts'
 import { isReady } from './views.ts'
 
 /**
@@ -86,7 +87,9 @@ export function listNodeViews(source: ListSource, options: ListOptions | undefin
   if (nodes.length > 0 && workers.length === 0) rejectSelectors(options)
   // A selector may rightly leave no node, as that of a pool does once the pool has been removed.
   const lacksWorkers = workers.length === 0 && !options?.labelSelector && !options?.fieldSelector
-  return lacksWorkers ? createUnexpectedlyEmptyList(() => 'cluster.nodes()') : toViews(source, NODE_VIEW, workers)
+  if (!lacksWorkers) return toViews(source, NODE_VIEW, workers)
+  const key = getListKey({ resource: 'nodes', namespace: undefined, name: undefined, field: 'items' })
+  return createUnexpectedlyEmptyList(findObjectListener(source.system), { key, describe: () => 'cluster.nodes()' })
 }
 
 function rejectSelectors(options: ListOptions | undefined): void {

@@ -4,7 +4,7 @@ import type { AnyStateMachine } from 'xstate'
 import { abbreviateInput } from '#actor-model/options/abbreviate-input'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ResourceInfo } from '#api/schema/schema'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, Deployment } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { ActorHandle } from '#runtime/actor-system/handles/actor-handle'
 import { getEvaluation } from '#runtime/actor-system/handles/reads'
@@ -18,14 +18,10 @@ import {
   type ViewFields,
   type ViewSource,
 } from './checked-view.ts'
+import { createUnexpectedlyEmptyList, getListKey } from './empty-lists.ts'
+import { listExamplePods } from './example-pods.ts'
 import type { ObjectMirror } from './object-mirror.ts'
-import {
-  createUnexpectedlyEmptyList,
-  reportFieldRead,
-  toQueryResult,
-  toSummaryList,
-  traceSummaryField,
-} from './reads.ts'
+import { findObjectListener, reportFieldRead, toQueryResult, toSummaryList, traceSummaryField } from './reads.ts'
 
 /**
  * A summary of an object. A missing object has counts of 0, empty lists, and flags that are false. Every call that takes
@@ -152,8 +148,11 @@ class ObjectViewDefinition implements ViewDefinition<Fields> {
     const { name, namespace, object } = fields
     const listedKind = kind.lists?.[field]
     // The list has been reported with its objects, so a condition over many pods pays nothing for each field.
-    if (isListed && listedKind === undefined)
+    if (isListed && listedKind === undefined) {
+      const isPodReadiness = field === 'ready' && object?.kind === 'Pod'
+      if (isPodReadiness) findObjectListener(source.system)?.onListedPodReady?.(object)
       return field === 'object' ? toQueryResult(value) : traceSummaryField(object, field, value)
+    }
     // The query has reported the object, and these fields have no value that a report could show in short.
     if (field === 'name' || field === 'namespace' || field === 'labels') return traceSummaryField(object, field, value)
     const isKnown = object !== undefined || kind.isKnown?.(fields) === true
@@ -162,9 +161,12 @@ class ObjectViewDefinition implements ViewDefinition<Fields> {
     const result = reportFieldRead(source.system, { target, field, value })
     if (listedKind === undefined) return field === 'taints' ? traceSummaryField(object, field, result) : result
     const objects = result as ApiObject[]
-    if (objects.length === 0 && kind.wantsPods?.(fields))
-      return createUnexpectedlyEmptyList(() => `${this.formatQuery()}.${field}`)
-    return toViews(source, listedKind, objects)
+    if (objects.length > 0 || !kind.wantsPods?.(fields)) return toViews(source, listedKind, objects)
+    return createUnexpectedlyEmptyList(findObjectListener(source.system), {
+      key: getListKey({ ...target, field }),
+      describe: () => `${this.formatQuery()}.${field}`,
+      listExamples: () => toViews(source, listedKind, listExamplePods(source.reader, object as Deployment)),
+    })
   }
 
   outlasts(field: string, earlier: Fields, present: Fields): boolean {

@@ -110,6 +110,7 @@ const MAX_TRACES = 500
 
 export class ReadLog implements ObjectReadListener {
   countsAsUnready: NonNullable<ObjectReadListener['countsAsUnready']> = () => false
+  failsEmptyEvery = false
   /** On a real cluster, the resources that any evaluation has read, including those behind a view's `pods`. */
   readonly mirroredResources = new Set<string>()
   /** Those of them that the last evaluation has read. */

@@ -8,6 +8,7 @@ import {
   type ReadListener,
 } from '#runtime/actor-system/handles/reads'
 import type { ObjectSelector } from '../names/selection.ts'
+import type { EmptyEvery, ExpectedList } from './empty-lists.ts'
 import type { ListFailedRequests } from './request-reads.ts'
 import type { Workload } from './workloads.ts'
 
@@ -81,6 +82,8 @@ export type TrafficCounter = 'sent' | 'succeeded' | 'failed' | 'outages'
 export interface ObjectReadListener extends ReadListener {
   /** Makes a view's `ready` false, to find out whether a condition depends on it. */
   readonly countsAsUnready?: (workloads: readonly Workload[]) => boolean
+  /** Makes `every` false for an empty list that should have items, to find out whether a condition depends on it. */
+  readonly failsEmptyEvery?: boolean
   /** Returns what a condition receives in place of a list. Its items stand for `objects`: as replacements, or as views. */
   readonly replaceList?: (items: object[], objects: readonly object[]) => object[]
   /** Returns what a condition receives in place of the value of a field that it reads from the view of `object`. */
@@ -91,15 +94,19 @@ export interface ObjectReadListener extends ReadListener {
   watchObject?(object: ApiObject): ApiObject
   onFieldRead?(read: FieldRead): void
   onObjectRead?(read: ObjectRead): void
-  /** `every` was called on an empty list that should have items. `list` names that list, for a warning. */
-  onEmptyEvery?(list: string): void
+  /** The script has read `ready` from the view of a pod in a list. The other fields of such views are not reported. */
+  onListedPodReady?(pod: ApiObject): void
+  /** `every` was called on an empty list that should have items. */
+  onEmptyEvery?(call: EmptyEvery): void
+  /** The length of such a list was read, so the test can tell that it is empty. */
+  onEmptyListMeasured?(list: ExpectedList): void
   onCall?(call: CallRead): void
   onCounterRead?(address: string, counter: TrafficCounter): void
   /** The outcome of requests was read, whether or not any has failed. It follows the other reports of the same read. */
   onRequestsRead?(id: string, list: ListFailedRequests): void
 }
 
-const findObjectListener: (system: object) => ObjectReadListener | undefined = findListener
+export const findObjectListener: (system: object) => ObjectReadListener | undefined = findListener
 
 export const reportCounterRead = (system: object, address: string, counter: TrafficCounter): void =>
   findObjectListener(system)?.onCounterRead?.(address, counter)
@@ -159,20 +166,9 @@ export function reportFieldRead(system: object, read: FieldRead): unknown {
 }
 
 /** `every` is true only because the list is empty, so it is reported as a read of a count of 0. */
-const createMissingList = (listener: ObjectReadListener, read: FieldRead): never[] =>
-  createEmptyList(() => listener.onFieldRead?.({ ...read, field: `${read.field}.length`, value: 0 }))
-
-/** Returns an empty list in place of one that should have items. The running condition learns of a call of `every`, also after `map`. */
-export function createUnexpectedlyEmptyList(describe: () => string): never[] {
-  const listener: ObjectReadListener | undefined = getEvaluation()?.listener
-  if (listener?.onEmptyEvery === undefined) return []
-  const list = createEmptyList(() => listener.onEmptyEvery?.(describe()))
-  return Object.defineProperty(list, 'map', { value: () => createUnexpectedlyEmptyList(describe) })
-}
-
-function createEmptyList(onEvery: () => void): never[] {
+function createMissingList(listener: ObjectReadListener, read: FieldRead): never[] {
   const every = (): boolean => {
-    onEvery()
+    listener.onFieldRead?.({ ...read, field: `${read.field}.length`, value: 0 })
     return true
   }
   return Object.defineProperty([], 'every', { value: every })

@@ -37,7 +37,6 @@ import { assertMayAct } from '#runtime/actor-system/engines/reentry'
 import { rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
 import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
 import { findImpossibleField, findSelectedNode } from '#runtime/cluster-state/names/impossible-fields'
-import { parseSelector } from '#runtime/cluster-state/names/selection'
 import { type CallRead, reportCall } from '#runtime/cluster-state/queries/reads'
 import { getRedactor, listRequestSecrets } from '#runtime/inspection/redaction/cluster-redactor'
 import { redactCommandLine } from '#runtime/inspection/redaction/redact-command-line'
@@ -60,6 +59,7 @@ import { explainCommandTimeout, explainFailedWaits, findBlocker } from './comman
 import { createCommandError, KubectlError, type KubectlResult, toFailedResult, toResult } from './kubectl-result.ts'
 import { requestSchema, resolveRequestTarget, toRequestedVersion } from './request-target.ts'
 import { getRolloutExtensionMs } from './rollout-limit.ts'
+import { type CommandSelection, findsObject, isCleanup } from './selections.ts'
 import type { CommandState, KubectlTransport } from './transport.ts'
 
 /** A command that follows ends after this long without a write or output. It outlasts the minute of a CronJob. */
@@ -82,8 +82,8 @@ export class KubectlRunner {
     string,
     { readonly program: 'kubectl' | 'helm'; readonly verb: string; readonly objects: readonly string[] }
   >()
-  /** For each command line that changes the objects that it selects, whether it has ever selected one. */
-  readonly selections = new Map<string, { readonly verb: string; readonly hasMatched: boolean }>()
+  /** For each command line that changes the objects that it selects, what it has selected. */
+  readonly selections = new Map<string, CommandSelection>()
   /** The nodes that commands have named in `--field-selector`. */
   readonly selectedNodes = new Set<string>()
   /** The number of commands started. A fork continues from it, so that actor addresses stay unique. */
@@ -158,14 +158,14 @@ export class KubectlRunner {
     if (isQuery) reportResult(result, `the output of ${getTitle(command)}`, !verb.needsContainer)
     // A check prints a line for each object. Only a wait for deletion proves something without any.
     const isVacuous = verb.isCheck && result.stdout === '' && flags.for?.toLowerCase() !== 'delete'
-    if (isVacuous) {
+    if (isVacuous && verb.isReadOnly) {
       const warning = `"${getTitle(command)}" selected no object, so it checked nothing`
       this.recordWarnings('kubectl', name, [warning])
     }
     if (flags.fieldSelector !== undefined) this.warnOfImpossibleField(name, flags.fieldSelector, requests)
     const node = findSelectedNode(flags.fieldSelector)
     if (node !== undefined) this.selectedNodes.add(node)
-    if (!verb.isCheck && !verb.isReadOnly) this.recordSelection(command, result, requests)
+    if (!verb.isReadOnly) this.recordSelection(command, result, requests)
     // A drain checks its own effect, so the check counts as coming after it.
     if (isCheck && !isVacuous) this.cluster.clock.checkedWaits++
     if (!verb.isReadOnly) rejectUnmodelled(this.cluster)
@@ -255,7 +255,12 @@ export class KubectlRunner {
       this.selections.get(title)?.hasMatched === true ||
       !EMPTY_OUTPUTS.includes(result.stdout) ||
       [...requests].some((request) => findsObject(this.cluster.reader, request))
-    this.selections.set(title, { verb: name, hasMatched })
+    const { reader } = this.cluster
+    const isDryRun = flags.dryRun !== undefined && flags.dryRun !== 'none'
+    // The objects of a real cluster are unknown, so any deletion there may be a cleanup.
+    const tidiesUp = (): boolean =>
+      name === 'delete' && (reader.mirror !== undefined || [...requests].every((each) => isCleanup(reader, each)))
+    this.selections.set(title, { verb: name, hasMatched, mayBeEmpty: !hasMatched && (isDryRun || tidiesUp()) })
   }
 
   /** Runs a `kubectl wait` again if a generated fault may have used up its default timeout. */
@@ -484,14 +489,6 @@ const getTitle = (command: KubectlCommand): string =>
 
 /** What a command that changes objects prints if it has selected none. */
 const EMPTY_OUTPUTS = ['', 'No resources found\n']
-
-/** Whether a request names an object, or is a list that has an item now. */
-function findsObject(reader: RunnerTarget['reader'], { verb, resource, namespace, options }: AdminRequest): boolean {
-  if (verb !== 'list') return true
-  if (findImpossibleField(resource, options?.fieldSelector ?? '') !== undefined) return false
-  const selector = parseSelector('kubectl', reader.resolve(resource), options ?? {})
-  return reader.list(resource, namespace).some((object) => selector?.matches(object) ?? true)
-}
 
 const findNotSimulated = ({ failures }: KubectlResult) => failures?.find(({ reason }) => reason === 'NotSimulated')
 

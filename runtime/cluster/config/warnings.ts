@@ -57,14 +57,18 @@ export const WARNINGS = {
   'wrong-namespace': {
     group: 'Conditions',
     meaning:
-      'A condition or an assertion listed objects in a namespace that never had any of that kind, while another namespace did. A check such as `every(…)` is true for an empty list, so it may have checked nothing.',
+      'A condition or an assertion listed objects in a namespace that never had any of that kind, while another namespace did. A check such as `every(…)` is true for an empty list, so it may have checked nothing. You also get this warning if a check reads the output of `kubectl get` for a namespace that never existed.',
+    voidIf:
+      'the check searched the list, with a selector or a method such as `every` or `filter`, and nothing tried to create such an object in that namespace. It is also inconclusive if the namespace never existed',
     cure: "Pass the right namespace to the query, as in `c.pods({ namespace: 'shop' })`. To assert that a namespace has no such object, use `exists`, the `length` of the whole list, or `kubectl get` with `--namespace`.",
     subject: CONDITION,
   },
   'empty-list': {
     group: 'Conditions',
     meaning:
-      "An `eventually` condition, or the condition of a model's state, ended on `every(…)` over an empty `nodes()`, or over the empty pods of a workload that wants some. `every` is true for an empty list, so the condition may have checked nothing.",
+      "An assertion, a wait or the condition of a model's state rested on `every(…)` over an empty `nodes()`, or over the empty pods of a workload that wants some. `every` is true for an empty list, so no item was checked. A `runUntil` gets this warning only if the list was empty during the whole wait.",
+    voidIf:
+      'a healthy pod or node could have satisfied the check. "No pod is ready" is rightly true without pods, so it gets only the warning. So does an assertion on a list that the test sees with items later, and a wait with `stableFor: 0` on a list that had items before',
     cure: 'Also require an item, as in `pods.length > 0 && pods.every(…)`. If the list may be empty, write `pods.length === 0 || pods.every(…)`.',
     subject: CONDITION,
   },
@@ -85,8 +89,9 @@ export const WARNINGS = {
   'stale-status': {
     group: 'Conditions',
     meaning:
-      'An `always` condition read the status of an object while nothing was updating it, for example because the control plane was down. A Deployment then keeps its last status, and can look available although its pods are gone. An `always` condition, a `runUntil` or an assertion also gets this warning if your test has stopped a controller, and the status disagrees with the objects that it summarizes.',
-    cure: "End the fault earlier, or check the pods or requests from `traffic()` in place of a status. To test that a status is frozen, read the workload's `pods` in the same check.",
+      'An `always` condition, a `runUntil` or an assertion read a status that nothing was updating, because your test had stopped a controller or the control plane. A Deployment then keeps its last status, and can look available although its pods are gone or their node is off. You also get this warning if an `always` condition is still active when the test ends with the control plane down.',
+    voidIf: 'the value that the check read was wrong',
+    cure: "End the fault before the check, or check the requests from `traffic()` in place of a status. To test that a status is frozen, read the workload's `pods` in the same check.",
     subject: CONDITION,
   },
   'unreached-sometimes': {
@@ -138,8 +143,10 @@ export const WARNINGS = {
   'timing-gap': {
     group: 'Conditions',
     meaning:
-      'A command, a fault, or the start or stop of traffic [ran later than you may expect](#an-action-comes-too-late). After an `eventually` condition becomes true, the simulator checks that it stays true, by default for at least a minute, and your next change waits for that check. A workload or the traffic changed during the wait. You also get this warning if traffic paused because the workload that sends it had no running pod.',
-    cure: "If the wait is fine, state its length in the `eventually` call, such as `{ stableFor: '1m' }`. To act without waiting, pass `{ stableFor: 0 }`. If traffic paused, send it from a workload that keeps running.",
+      'A command, a fault, or the start or stop of traffic [ran later than you may expect](#an-action-comes-too-late). After an `eventually` condition becomes true, the simulator checks that it stays true, by default for at least a minute, and your next change waits for that check. A workload or the traffic changed during the wait, or a number that the test had just read, such as `cluster.now`. You also get this warning if traffic paused because the workload that sends it had no running pod.',
+    voidIf:
+      'it read a counter of `traffic()` just before the wait, the counter changed during the wait, and a later check read that counter again',
+    cure: "If the wait is fine, state its length in the `eventually` call, such as `{ stableFor: '1m' }`. To act without waiting, pass `{ stableFor: 0 }`. If you have read a number, call `run('1m')` before you read it. If traffic paused, send it from a workload that keeps running.",
     subject: 'the name of the `eventually` condition or, for traffic, the host of the URL',
   },
   'redirected-traffic': {
@@ -236,6 +243,8 @@ export const WARNINGS = {
     group: 'Setup',
     meaning:
       '`apply`, kubectl or Helm printed a warning, for example about a deprecated API, about `memory: 256m`, or about an object that a chart renders twice. Or a kubectl command selected no object, so it changed nothing and its effect was not tested.',
+    voidIf:
+      'a command that changes objects selected none, and a check follows it. A `delete` that only tidies up is exempt: one for finished pods, for objects that are gone already, or for a kind of which the test has no object',
     cure: 'Correct the command or the manifest. If `kubectl delete` may rightly find nothing to delete, add `--ignore-not-found`.',
     subject: 'the verb, such as `apply` or `install`',
   },

@@ -93,7 +93,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   const wait = resolveWait('', { within, stableFor })
   const windowMs = wait.stableForMs
   cluster.clock.catchUp()
-  const startMs = cluster.now
+  const startMs = cluster.system.now
   const deadline = new Deadline(cluster, { ...wait, isForCondition: true })
   let deadlineMs = deadline.atMs
   // Controllers get one window to create workloads that do not exist yet.

@@ -9,7 +9,6 @@ import { describeMissingOperators, type FailureSubject } from './diagnostics/mis
 import { isAuthoringError } from './errors.ts'
 import type { LookAheadPlan } from './look-ahead/plan.ts'
 import {
-  monitorCommandSelections,
   monitorCommandWarnings,
   monitorDeclarations,
   monitorInvariants,
@@ -23,6 +22,7 @@ import type { Monitor, RunContext } from './run-context.ts'
 import { createScriptScope } from './script/script-scope.ts'
 import { monitorReferences } from './warnings/broken-references.ts'
 import { monitorDroppedCalls } from './warnings/dropped-calls.ts'
+import { monitorCommandSelections } from './warnings/empty-selections.ts'
 import { monitorGuessedPeers } from './warnings/guessed-peers.ts'
 import { watchForLateCrash } from './warnings/late-crashes.ts'
 import { monitorTopologyKeys } from './warnings/missing-topology.ts'

@@ -35,6 +35,7 @@ import { PendingConditions } from './waiting/pending-conditions.ts'
 import { awaitStabilityWindow, awaitTimedFaults, needsSettling, type SettleFacts } from './waiting/settle-period.ts'
 import { listLivenessKills } from './warnings/late-crashes.ts'
 import { RegressionMonitor } from './warnings/regression.ts'
+import { findUnattendedStatus, findWrongStatus } from './warnings/stale-statuses.ts'
 import { type DelayedCall, WindowDelay } from './warnings/window-delay.ts'
 
 /** An `eventually` condition. `options` default to those of the run. */
@@ -125,7 +126,7 @@ export class RunConditions {
     if (isFirstAlways) this.actions.anchorFaults({ isOrigin: true })
     cluster.clock.catchUp()
     const condition = this.createCondition('always', name, predicate)
-    const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
+    const period = generatedFaults.addTestedPeriod(cluster.system.now, Infinity)
     const verify = (): void => {
       if (this.isAbandoned) return
       const { sampler } = this
@@ -138,7 +139,7 @@ export class RunConditions {
         // The confirmation calls the predicate again, which overwrites the last attempt.
         const { error } = condition.lastAttempt
         condition.confirmViolation(cluster, result)
-        throwIfViolated(condition, result, cluster.now, error, sampler?.explainViolation(condition))
+        throwIfViolated(condition, result, cluster.system.now, error, sampler?.explainViolation(condition))
       })
     }
     this.conditions.push(condition)
@@ -151,8 +152,9 @@ export class RunConditions {
       cluster.clock.catchUp()
       cluster.reader.mirror?.confirmConnection()
       stopVerifying()
-      period.toMs = cluster.now
+      period.toMs = cluster.system.now
       this.actions.markLastActionChecked()
+      condition.examineAgain()
       // A change to a variable of the script triggers no observer, so the condition is evaluated one last time.
       this.run.guard(verify)()
     }
@@ -183,7 +185,7 @@ export class RunConditions {
     const { pending } = this
     const { cluster } = this.run
     const eventually = this.createEventually({ name, predicate, options })
-    this.run.generatedFaults.addTestedPeriod(this.actions.firstActionMs ?? 0, cluster.now)
+    this.run.generatedFaults.addTestedPeriod(this.actions.firstActionMs ?? 0, cluster.system.now)
     pending.add([eventually])
     // A condition that advances time would disturb the script's other waits, so its window is completed here.
     const mayScriptContinue = (): boolean =>
@@ -271,9 +273,11 @@ export class RunConditions {
   settle(): void {
     const { cluster, options } = this.run
     this.run.generatedFaults.stop()
+    for (const condition of this.activeAlways) condition.examineAgain()
     this.run.verify()
+    for (const monitor of this.regressionMonitors.keys()) monitor.start()
     let lastSettled: SettleFacts['lastSettled'] = 'never'
-    if (this.settledAtMs !== undefined) lastSettled = this.settledAtMs === cluster.now ? 'now' : 'earlier'
+    if (this.settledAtMs !== undefined) lastSettled = this.settledAtMs === cluster.system.now ? 'now' : 'earlier'
     // This is asked again during the wait, which ends early once the last `sometimes` has been true.
     const isNeeded = (): boolean =>
       needsSettling({
@@ -288,7 +292,7 @@ export class RunConditions {
     }
     this.warnOfStaleStatuses(freshness)
     this.pending.complete()
-    this.settledAtMs = cluster.now
+    this.settledAtMs = cluster.system.now
   }
 
   /** Warns if no condition, wait or assertion follows the last action of the test script. */
@@ -327,6 +331,7 @@ export class RunConditions {
   finish(): void {
     for (const { name } of [...this.conditions, ...this.run.names.waits]) this.run.diagnostics.noteCheck(name)
     reportVacuousConditions(this.run, this.conditions, this.noDataSinceMs)
+    if (!this.run.hasEnded) this.run.scriptReads?.baselines.finish(this.conditions)
     if (this.actions.countWaits() > 0) this.run.diagnostics.countCheck('waits')
   }
 
@@ -365,15 +370,9 @@ export class RunConditions {
     const invariants = this.conditions.filter(({ kind }) => kind === 'always')
     for (const condition of [...invariants, ...this.run.names.waits]) {
       const isActive = condition instanceof Condition && this.activeAlways.has(condition)
-      const problem = freshness && isActive ? condition.findStaleness(freshness) : condition.staleStatus
-      if (problem === undefined) continue
-      this.run.warn(
-        condition.createWarning('stale-status', {
-          finding: `read a status that nothing was updating: ${problem}`,
-          why: 'An object keeps its last status meanwhile, so a workload can look healthy although it is down.',
-          fix: 'end the fault earlier, or check the pods or requests from traffic(…) in place of a status.',
-        }),
-      )
+      const warning =
+        findWrongStatus(condition) ?? (freshness && isActive ? findUnattendedStatus(condition, freshness) : undefined)
+      if (warning !== undefined) this.run.warn(warning)
     }
   }
 
@@ -399,7 +398,7 @@ export class RunConditions {
         .filter(({ cluster }) => cluster === this.run.cluster),
     })
     this.pending.complete()
-    for (const warning of delay.listWarnings(this.lastHeld)) this.run.warn(warning)
+    delay.report(this.lastHeld)
   }
 
   /**

@@ -90,11 +90,12 @@ export class TestRun {
   readonly generatedFaults: GeneratedFaults
   /** @internal */
   readonly lookAheadPhase: LookAheadPhase
+  /** @internal */
+  scriptReads: ScriptReads | undefined
   private readonly frontEnd: FrontEnd
   private readonly monitors: readonly Monitor[]
   private readonly verifiers = new Set<() => void>()
   private readonly cleanups: (() => void)[] = []
-  private scriptReads: ScriptReads | undefined
   /** Holds the exception that has ended the run. A script can throw any value, even undefined. */
   private ending: { readonly error: unknown } | undefined
 

@@ -30,7 +30,11 @@ type SearchReport = Verdict & { readonly token?: string; readonly failures: read
 
 const EXIT_CODES = { passed: 0, failed: 1, inconclusive: 2, invalid: 2 }
 
-export async function loadCase(directory: string, index: number, testCase: OracleCase): Promise<LoadedScenario> {
+export async function loadCase(
+  directory: string,
+  index: number | string,
+  testCase: OracleCase,
+): Promise<LoadedScenario> {
   const file = join(directory, `case-${index}.mjs`)
   writeFileSync(file, formatScenarioModule(`case ${index}`, testCase))
   return (await loadScenarios(file))[0] as LoadedScenario

@@ -1,7 +1,7 @@
 /**
  * Compares the verdicts of all front ends with those of an independent oracle, on generated cases. Every case goes
- * through `runScenario`, and must have the same verdict and API writes with all warnings off, which CI checks for every
- * fourth. The other front ends cost several times as much, so they take turns.
+ * through `runScenario`, and must have the same verdict and API writes with all warnings off as with all at `'warn'`,
+ * which CI checks for every fourth. The other front ends cost several times as much, so they take turns.
  *
  * `ORRERY_ORACLE_CASES` selects other cases than the sample: one number, or `first-last`. `ORRERY_ORACLE_ALL` sends each
  * case through every front end.
@@ -57,8 +57,11 @@ test.each(indexes)('case %i', async (index) => {
   ]
   if (disagreements.length > 0) expect.fail([...disagreements, ...description].join('\n'))
   if (IS_SAMPLED && index % 4 !== 1) return
+  // By default, a warning that proves a check void makes the test inconclusive.
+  const warned =
+    played.reported.actual.status === 'inconclusive' ? playCase(testCase, scenario, { '*': 'warn' }) : played
   expect(playCase(testCase, scenario, { '*': 'off' }), ['With all warnings off:', ...description].join('\n')).toEqual(
-    played,
+    warned,
   )
 })
 
@@ -77,6 +80,26 @@ test('the look-ahead must reach the replacement of a pod on a lost node', async 
   )
   const failure = { status: 'failed', property: 'always 2' }
   expect([expected.outcomes, actual]).toMatchObject([[failure], failure])
+})
+
+test.each([
+  ['always', ['cp-1'], 'passed'],
+  ['always', ['cp-1', 'node-1'], 'inconclusive'],
+  ['assert', ['cp-1'], 'passed'],
+  ['assert', ['cp-1', 'node-1'], 'inconclusive'],
+] as const)('an %s on the replicas of web with %j off is %s', async (type, hosts, status) => {
+  const query = { type: 'replicas', name: 'web', atLeast: 1 } as const
+  const script: OracleCase['script'] = [
+    { type: 'apply', manifest: createDeployment(1), isCaught: false },
+    { type: 'run', ms: 5_000, isCaught: false },
+    ...hosts.map((host) => ({ type: 'powerOff', host }) as const),
+    { type, condition: { query, isNegated: false, isOptional: false }, throwsIfFalse: false },
+    { type: 'endAlways' },
+  ]
+  const testCase = { seed: 1, nodes: 1, seeds: 1, stableFor: 0, schedule: [], script }
+  const scenario = await loadCase(directory, `${type}-${hosts.length}`, testCase)
+  const { expected, actual } = compareRunScenario(testCase, playCase(testCase, scenario).reported)
+  expect([expected.outcomes, actual]).toEqual([[{ status }], { status }])
 })
 
 const usesEveryTheme = indexes.length >= 2 * THEME_COUNT && indexes.some((index) => index % CYCLE_LENGTH === 0)

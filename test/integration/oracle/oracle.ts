@@ -83,6 +83,8 @@ function combineRuns(runs: readonly JudgedRun[], search: OracleCase | undefined)
   if (listUnmet('sometimes').some(isVacuous)) doubts.push('sometimes is true only of a removed object')
   for (const name of listUnmet('names'))
     doubts.push(name === 'request' ? 'a request fault does not match' : 'a name does not match')
+  const isAlwaysVoid = (check: string): boolean => runs.every(({ voidChecks }) => voidChecks.includes(check))
+  if (runs[0]?.voidChecks.some(isAlwaysVoid)) doubts.push('the status is stale')
   if (!runs.some(({ hasCheck }) => hasCheck)) doubts.push('nothing is checked')
   return doubts.length > 0
     ? { outcomes: [{ status: 'inconclusive' }], rules: new Set(doubts) }

@@ -17,6 +17,8 @@ import type { State } from './state.ts'
 const TICK_MS = 100
 const RECORDED_KINDS = ['ConfigMap', 'Deployment', 'Namespace', 'Node', 'Pod']
 const STORAGE_PROCESSES = ['etcd/cp-1', 'kube-apiserver/cp-1']
+const MANAGER = 'kube-controller-manager/cp-1'
+const NODE_CONTROLLER = 'node-lifecycle-controller/cp-1'
 const DEPLOYMENT_ACTOR = 'deployment-controller/cp-1/default/web'
 
 export class Recorder {
@@ -34,6 +36,7 @@ export class Recorder {
     silentNodes: [],
     controlPlane: 'writing',
     lastWriteMs: 0,
+    isStatusFrozen: false,
     hasUnmatchedFault: false,
     startedFaults: 0,
     hasScheduledFault: false,
@@ -134,6 +137,7 @@ export class Recorder {
         })
         return true
       })
+    this.recordFrozenStatus()
     this.recordActor()
     this.recordTraffic()
     const faults = listScheduledFaults(system)
@@ -141,6 +145,17 @@ export class Recorder {
     if (faults === this.faults && controlPlane === this.state.controlPlane && this.states.length > 0) return
     this.faults = faults
     this.recordFaults()
+  }
+
+  private recordFrozenStatus(): void {
+    const { system } = this.cluster
+    const faults = listScheduledFaults(system).filter(({ status }) => status === 'active')
+    const isPaused = faults.some(
+      ({ fault }) => fault.kind === 'pause' && 'process' in fault && fault.process === MANAGER,
+    )
+    const isStopped = [...STORAGE_PROCESSES, NODE_CONTROLLER].some((address) => system.peek(address) === undefined)
+    const isStatusFrozen = (isStopped || isPaused) && faults.some(({ owner }) => owner === 'script')
+    if (isStatusFrozen !== this.state.isStatusFrozen) this.add({ isStatusFrozen })
   }
 
   private recordActor(): void {

@@ -7,6 +7,7 @@ import type { Fault } from '#runtime/faults/kinds'
 import { type Condition, getPropertyName, type OracleCase, type PropertyStep, type Step } from './case.ts'
 import { Recorder } from './recorder.ts'
 import {
+  correctStatus,
   countAvailableReplicas,
   evaluate,
   getObjectKey,
@@ -106,6 +107,8 @@ export interface JudgedRun {
   readonly sometimes: ReadonlyMap<string, boolean>
   /** The `sometimes` conditions that were true of a removed object, which does not count. */
   readonly vacuous: readonly string[]
+  /** The checks that have rested on a wrong status, and so prove nothing if they do so in every run. */
+  readonly voidChecks: readonly string[]
   readonly hasCheck: boolean
   readonly hasGeneratedFault: boolean
   /** Whether a generated fault was in force at a time at which it puts a condition to the test. */
@@ -141,6 +144,7 @@ export class RunJudge {
   private readonly notes: Rule[] = []
   private readonly sometimes = new Map<string, boolean>()
   private readonly vacuous: string[] = []
+  private readonly voidChecks: string[] = []
   /** When each step was called, and then when the script ended. */
   private readonly calls: Moment[] = []
   /** When each `always` was ended, by the index of its step. */
@@ -166,11 +170,13 @@ export class RunJudge {
 
   judge(): JudgedRun {
     const { script } = this.testCase
-    const endMs = this.playScript() ? this.lookAhead(this.close()) : this.now.atMs
+    const isComplete = this.playScript()
+    const settledMs = isComplete ? this.close() : this.now.atMs
+    const endMs = isComplete ? this.lookAhead(settledMs) : settledMs
     const states = this.listStates(0, endMs)
     for (const [index, { index: from }] of this.calls.entries()) {
       const step = script[index]
-      if (step?.type === 'always') this.judgeAlways(step, index, states)
+      if (step?.type === 'always') this.judgeAlways(step, index, states, settledMs)
       if (step?.type === 'sometimes') this.judgeSometimes(step, index, states.slice(from))
     }
     const firstMs = Math.min(...this.failures.map(({ atMs }) => atMs))
@@ -186,6 +192,7 @@ export class RunJudge {
       names: this.matchNames(states).set('request', !last.hasUnmatchedFault),
       sometimes: this.sometimes,
       vacuous: this.vacuous,
+      voidChecks: this.voidChecks,
       hasCheck: script.some(isCheck) || [...this.sometimes.values()].includes(true),
       ...this.judgeGeneratedFaults(),
     }
@@ -220,6 +227,7 @@ export class RunJudge {
       case 'eventually':
         return this.playEventually(step, index)
       case 'assert':
+        if (step.condition.query.type === 'replicas' && step.condition.query.name === 'web') this.noteAssertedReplicas()
         this.noteDecisiveState(step.condition, this.getState(now.index))
         return evaluate(step.condition, this.getState(now.index)) === true || this.throwInBody()
       case 'readOldView':
@@ -228,13 +236,14 @@ export class RunJudge {
         this.advanceTo(now.atMs + step.ms)
         return true
       case 'runUntil':
-        return this.playRunUntil(step)
+        return this.playRunUntil(step, index)
       default:
         return this.playAction(step)
     }
   }
 
-  private playRunUntil({ condition, within }: Step & { readonly type: 'runUntil' }): boolean {
+  private playRunUntil(step: Step & { readonly type: 'runUntil' }, index: number): boolean {
+    const { condition, within } = step
     const { now } = this
     const deadlineMs = now.atMs + within + (takesTime(condition) ? this.getLatenessMs(condition) : 0)
     const met = this.findState(now.index, deadlineMs, (each) => evaluate(condition, each) === true)
@@ -245,12 +254,30 @@ export class RunJudge {
     this.now = this.getMoment(met, now.atMs)
     if (condition.block === 'passes' && met > now.index) this.notes.push('a block is not true yet')
     this.doubtIfVacuous(condition, [this.getState(met)])
+    this.voidIfStale(step, index, [this.getState(met)])
     return true
+  }
+
+  /** A condition is void if it is true in some state only because the status is wrong. */
+  private voidIfStale(step: Step & { readonly condition: Condition }, index: number, states: readonly State[]): void {
+    const { condition } = step
+    if (condition.query.type !== 'replicas') return
+    const needsWrongStatus = (state: State): boolean =>
+      evaluate(condition, state) === true && evaluate(condition, correctStatus(state)) !== true
+    if (states.some(needsWrongStatus)) this.voidChecks.push(getPropertyName(step, index))
+  }
+
+  /** An assertion is void if it has read a wrong value, whether or not the right one would have done. */
+  private noteAssertedReplicas(): void {
+    const state = this.getState(this.now.index)
+    if (countAvailableReplicas(state) !== countAvailableReplicas(correctStatus(state)))
+      this.voidChecks.push('assertion')
   }
 
   private playOldView(ageMs: number): boolean {
     const earlier = countAvailableReplicas(this.getState(this.now.index))
     this.advanceTo(this.now.atMs + ageMs)
+    this.noteAssertedReplicas()
     if (countAvailableReplicas(this.getState(this.now.index)) === earlier) return true
     this.fail(this.now.atMs, 'a view is out of date')
     return false
@@ -373,9 +400,11 @@ export class RunJudge {
     return isEviction ? this.getState(evicted).atMs + IN_FLIGHT_MS : startMs
   }
 
-  private judgeAlways(step: PropertyStep, index: number, allStates: readonly State[]): void {
+  private judgeAlways(step: PropertyStep, index: number, allStates: readonly State[], settledMs: number): void {
     const from = (this.calls[index] as Moment).index
     const last = this.alwaysEnds.get(index)?.index ?? Infinity
+    const examined = allStates.slice(from, last + 1).filter(({ atMs }) => atMs <= settledMs)
+    this.voidIfStale(step, index, examined)
     const values = allStates.map((state, i) => (i < from ? undefined : evaluate(step.condition, state)))
     this.doubtIfVacuous(step.condition, allStates.slice(from, last + 1))
     const firstTrue = values.slice(0, last + 1).indexOf(true)

@@ -14,6 +14,8 @@ export interface State {
   /** A frozen control plane has all its processes, but one of them is paused. A recovering one has not written yet. */
   readonly controlPlane: 'writing' | 'recovering' | 'frozen' | 'down'
   readonly lastWriteMs: number
+  /** Whether the controllers cannot update a status, while a fault of the script is in force. */
+  readonly isStatusFrozen: boolean
   /** Whether a request fault of the script has not matched a request so far. */
   readonly hasUnmatchedFault: boolean
   /** The number of faults that have started so far. */
@@ -74,6 +76,20 @@ export function evaluate(condition: Condition, state: State): boolean | undefine
 
 export const countAvailableReplicas = ({ objects }: State, name = 'web'): number =>
   (objects.get(`Deployment/default/${name}`) as Deployment | undefined)?.status?.availableReplicas ?? 0
+
+/** Returns the state in which a frozen status of `web` counts only the ready pods whose nodes are on. */
+export function correctStatus(state: State): State {
+  const key = 'Deployment/default/web'
+  const web = state.objects.get(key) as Deployment | undefined
+  if (!state.isStatusFrozen || web === undefined) return state
+  const pods = [...state.objects].filter(([id]) => id.startsWith('Pod/default/')).map(([, pod]) => pod as Pod)
+  const isAvailable = ({ metadata, spec, status }: Pod): boolean =>
+    metadata.deletionTimestamp === undefined &&
+    state.hostsUp.includes(spec.nodeName ?? '') &&
+    (status?.conditions ?? []).some((condition) => condition.type === 'Ready' && condition.status === 'True')
+  const corrected = { ...web, status: { availableReplicas: pods.filter(isAvailable).length } }
+  return { ...state, objects: new Map(state.objects).set(key, corrected) }
+}
 
 function evaluateExpression({ query, isNegated, isOptional }: Condition, state: State): boolean | undefined {
   const key = getObjectKey(query)

@@ -64,6 +64,8 @@ export interface StatusSource {
   readonly features: Features
   /** The cluster's clock, in milliseconds since the epoch. */
   readonly clockMs: number
+  /** The UIDs of the pods that count as not ready, whatever is stored. */
+  readonly deadPods?: ReadonlySet<string | undefined>
 }
 
 export interface FieldValues {
@@ -125,11 +127,29 @@ function compareWorkload(workload: Deployment | StatefulSet | DaemonSet, actual:
   }
 }
 
-const listOwned = <T>({ reader }: StatusSource, resource: string, owner: ApiObject): T[] =>
-  reader.list(resource, owner.metadata.namespace).filter((child) => isControlledBy(child, owner)) as T[]
+/** Lists the objects in the namespace of `owner` as they are stored, except that a dead pod is not ready. */
+function listActual({ reader, deadPods }: StatusSource, resource: string, owner: ApiObject): readonly ApiObject[] {
+  const objects = reader.list(resource, owner.metadata.namespace)
+  if (resource !== 'pods' || !deadPods?.size) return objects
+  return objects.map((pod) => (deadPods.has(pod.metadata.uid) ? markNotReady(pod as Pod) : pod))
+}
 
-const listSelectedPods = ({ reader }: StatusSource, owner: Service): Pod[] =>
-  (reader.list('pods', owner.metadata.namespace) as Pod[]).filter((pod) => selectsPod(owner, pod))
+function markNotReady(pod: Pod): Pod {
+  const conditions = pod.status?.conditions?.map((each) =>
+    each.type === 'Ready' ? { ...each, status: 'False' } : each,
+  )
+  return { ...pod, status: { ...pod.status, conditions } } as Pod
+}
+
+/** Compares the `ready` of a pod's view. The pod's own controller is its kubelet, so `SUMMARIZED_KINDS` has no pods. */
+export const comparePod = ({ metadata }: ApiObject, { deadPods }: StatusSource): Comparison =>
+  deadPods?.has(metadata.uid) ? { ready: { stored: true, actual: false } } : {}
+
+const listOwned = <T>(source: StatusSource, resource: string, owner: ApiObject): T[] =>
+  listActual(source, resource, owner).filter((child) => isControlledBy(child, owner)) as T[]
+
+const listSelectedPods = (source: StatusSource, owner: Service): Pod[] =>
+  (listActual(source, 'pods', owner) as Pod[]).filter((pod) => selectsPod(owner, pod))
 
 const toMap = <T extends ApiObject>(objects: readonly T[]): SortedMap<T> =>
   SortedMap.of(objects.map((object) => [objectKey(object), object] as const))
@@ -227,12 +247,9 @@ function compareCronJob(cronJob: CronJob, source: StatusSource): Comparison {
 const BUDGET_RESOURCES = ['pods', 'replicationcontrollers', 'replicasets.apps', 'deployments.apps', 'statefulsets.apps']
 
 /** A budget is not compared if it needs the scale of a custom resource, which the controller would have to request. */
-function compareBudget(budget: PodDisruptionBudget, { reader, clockMs }: StatusSource): Comparison {
-  const caches = BUDGET_RESOURCES.map((name) => [
-    name,
-    { objects: toMap(reader.list(name, budget.metadata.namespace)) },
-  ])
-  const { updated } = evaluatePdb(budget, Object.fromEntries(caches) as InformerCaches, {}, clockMs)
+function compareBudget(budget: PodDisruptionBudget, source: StatusSource): Comparison {
+  const caches = BUDGET_RESOURCES.map((name) => [name, { objects: toMap(listActual(source, name, budget)) }])
+  const { updated } = evaluatePdb(budget, Object.fromEntries(caches) as InformerCaches, {}, source.clockMs)
   if (updated === undefined) return {}
   const { currentHealthy, desiredHealthy, expectedPods, disruptionsAllowed } = getPdbStatus(
     updated as PodDisruptionBudget,

@@ -19,6 +19,7 @@ import { PROGRAM_START_TOPIC } from '#machines/container/node-process/observatio
 import type { MvccStore } from '#machines/control-plane/etcd/mvcc/store'
 import { getStoreGeneration } from '#machines/control-plane/etcd/mvcc/store'
 import { toEtcdKey } from '#machines/control-plane/kube-apiserver/storage/etcd-keys'
+import type { ApiRequest } from '#protocol/api'
 import { type ApiObject, type Secret, toNamespacedKey } from '#protocol/objects'
 import { USED_STUB_TOPIC } from '#runtime/actor-system/engines/xstate/stub'
 import { Emitter } from '#runtime/actor-system/observation/observers'
@@ -45,6 +46,7 @@ import {
   suggestImage,
   TEMPLATE_RESOURCES,
 } from './image-uses.ts'
+import type { NamespaceHistory } from './namespaces.ts'
 import { formatId, type NamedObject, Reads } from './reads.ts'
 import {
   describeUnmatchedSelector,
@@ -75,13 +77,18 @@ export interface RunNames {
   readonly storedLabels: readonly StoredLabels[]
 }
 
+const POD_OWNERS = ['deployments', 'replicasets', 'statefulsets', 'daemonsets', 'jobs', 'cronjobs']
+
+/** An update or a patch can create its object too, as a server-side apply does. */
+const CREATING_VERBS: readonly string[] = ['create', 'update', 'patch']
+
 const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
 
 /**
  * Listens to the queries of a run, on its cluster and the forks. It passes them on to the condition that is being
  * evaluated, and checks at the end that each name has matched something.
  */
-export class NameTracker implements QueryListener<Cluster> {
+export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
   /** The tested cluster and its forks. */
   readonly clusters: Cluster[] = []
   /** What the condition of each `runUntil` has read. */
@@ -98,6 +105,8 @@ export class NameTracker implements QueryListener<Cluster> {
   private readonly faultTargetProblems = new Map<string, string | undefined>()
   /** The etcd store before each compaction, kept so that every past version of every object can be looked up. */
   private readonly earlierStores: MvccStore[] = []
+  /** For each resource, the namespaces in which a request has tried to create one. A Namespace counts as its own. */
+  private readonly attemptedNamespaces = new Map<string, Set<string | undefined>>()
   private readonly cleanups: (() => void)[] = []
 
   /** The tracker of an enclosing test, such as the scenario that calls a matcher. Queries are forwarded to it. */
@@ -127,11 +136,14 @@ export class NameTracker implements QueryListener<Cluster> {
       store = current
     }
     const stopObserving = cluster.clock.addObserver(keepHistory)
+    const stopTracing = cluster.system.observers.trace.subscribe(({ event }) => {
+      if (event.type === 'api.request') this.recordAttempt(event as ApiRequest)
+    })
     cluster.queries.listener = this
     this.clusters.push(cluster)
     this.newClusters.emit(cluster)
     // A compaction is no write, so the last one may not have called the observer.
-    this.cleanups.push(keepHistory, stopObserving, () => {
+    this.cleanups.push(keepHistory, stopObserving, stopTracing, () => {
       cluster.queries.listener = previous
     })
   }
@@ -154,7 +166,7 @@ export class NameTracker implements QueryListener<Cluster> {
     const tracked = (): boolean | undefined => {
       const result = this.track(reads, cluster, evaluate)
       // The wait ends at its first true result.
-      if (result === true) reads.staleStatus = reads.findStaleStatus()
+      if (result === true) reads.endWait()
       return result
     }
     return [tracked, reads]
@@ -258,6 +270,36 @@ export class NameTracker implements QueryListener<Cluster> {
    */
   listNamespacesWith(resource: ResourceInfo): string[] {
     return [...new Set(this.listVersions(resource).flatMap(({ metadata }) => metadata.namespace ?? []))]
+  }
+
+  mayHaveTriedToCreate(resource: ResourceInfo, namespace: string): boolean {
+    // The requests to a real cluster are unknown.
+    if (this.cluster.real !== undefined || this.hasSeenAttempt(resource.name, namespace)) return true
+    return resource.name === 'pods' && this.hasHadWorkload(namespace)
+  }
+
+  /** Whether pods belong in a namespace, even if a policy refuses every one or the workload is scaled to zero. */
+  hasHadWorkload(namespace: string): boolean {
+    return POD_OWNERS.some((owner) => this.listNamespacesWith(this.resolveResource(owner)).includes(namespace))
+  }
+
+  hasNeverExisted(namespace: string): boolean {
+    // The mirror of a real cluster has only the resources that the test has read.
+    if (this.cluster.real !== undefined || this.hasSeenAttempt('namespaces', namespace)) return false
+    return !this.listVersions(this.resolveResource('namespaces')).some(({ metadata }) => metadata.name === namespace)
+  }
+
+  private hasSeenAttempt(resource: string, namespace: string): boolean {
+    if (this.attemptedNamespaces.get(resource)?.has(namespace)) return true
+    return this.outer instanceof NameTracker && this.outer.hasSeenAttempt(resource, namespace)
+  }
+
+  private recordAttempt({ verb, resource, subresource, namespace, name, body }: ApiRequest): void {
+    if (subresource !== undefined || !CREATING_VERBS.includes(verb)) return
+    const namespaces = this.attemptedNamespaces.get(resource) ?? new Set()
+    const { metadata } = (body ?? {}) as Partial<ApiObject>
+    namespaces.add(resource === 'namespaces' ? (name ?? metadata?.name) : namespace)
+    this.attemptedNamespaces.set(resource, namespaces)
   }
 
   /** Lists each version of each object of a resource that any of the clusters has had, even if it is deleted now. */

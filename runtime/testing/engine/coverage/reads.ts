@@ -15,17 +15,28 @@ import type { ApiObject } from '#protocol/objects'
 import { BlindSpots } from '#runtime/actor-system/handles/blind-spots'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { WarningName } from '#runtime/cluster/config/warnings'
+import { type EmptyEvery, getListKey } from '#runtime/cluster-state/queries/empty-lists'
 import { ReadLog } from '#runtime/cluster-state/queries/read-log'
 import {
+  type CallRead,
   type FieldRead,
   type ObjectRead,
   POD_LIST_FIELDS,
   RELEASE_RESOURCE,
+  type TrafficCounter,
   type ViewTarget,
 } from '#runtime/cluster-state/queries/reads'
 import { toReleaseSecretName } from '#runtime/cluster-state/queries/release-view'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
 import type { DiagnosticInput, WarningAdvice, WarningInput } from '../verdict.ts'
+import { demandsAbsence, EMPTY_LIST_ADVICE } from './empty-every.ts'
+import {
+  findMissingNamespace,
+  findWrongNamespace,
+  listPrintedNamespaces,
+  type NamespaceHistory,
+  watchForSearch,
+} from './namespaces.ts'
 import { type StaleField, StaleFields } from './stopped-controllers.ts'
 
 export interface NamedObject {
@@ -44,7 +55,7 @@ export class Reads extends ReadLog {
   readonly name: string
   readonly blindSpots: BlindSpots
   readsObjects = false
-  readsLists = false
+  private readsLists = false
   /** Whether the condition read a status that kube-controller-manager maintains, which is stale while that is down. */
   readsControlledStatus = false
   /**
@@ -57,10 +68,18 @@ export class Reads extends ReadLog {
   protected fields: FieldRead[] = []
   /** Whether the last evaluation was true only because deleted objects report 0 replicas and so on. */
   isVacuous = false
-  /** The list that should have had items, if the last evaluation has called `every` on one that was empty. */
-  private emptyEvery: string | undefined
-  /** The `emptyEvery` of the last evaluation that has counted towards an `eventually`. */
-  private acceptedEmptyEvery: string | undefined
+  /** The last evaluation's call of `every` on an empty list that should have had items. */
+  emptyEvery: EmptyEvery | undefined
+  /** The `emptyEvery` on which a wait has ended, and whether that list had items earlier in a wait for one moment. */
+  private acceptedEmptyEvery: { readonly call: EmptyEvery; readonly wasEmptied: boolean } | undefined
+  /** The lists that have had an item in any evaluation, as results of `getListKey`. */
+  private readonly filledLists = new Set<string>()
+  /** The resources of which the condition has found an object in a namespace that it has named. */
+  readonly foundResources = new Set<string>()
+  /** The namespaces whose lists the condition has printed with kubectl. */
+  private readonly printedNamespaces = new Set<string>()
+  /** The counters of traffic that the condition has read, as `address/counter`. */
+  readonly counters = new Set<string>()
   /** The first deleted object that made the condition vacuously true. */
   private removedObject: string | undefined
   /** The objects that the last evaluation passed to `exists`. */
@@ -78,6 +97,8 @@ export class Reads extends ReadLog {
   private hasReadItems = false
   /** The namespaced lists that were empty when they were read. */
   private readonly emptyLists = new Map<string, { readonly resource: ResourceInfo; readonly namespace: string }>()
+  /** The keys of those of them that the condition has searched, and not merely measured. */
+  private readonly searchedLists = new Set<string>()
   /** The distinct results of all evaluations so far, for `findConstantResult`. */
   private readonly results = new Set<boolean | undefined>()
 
@@ -126,13 +147,35 @@ export class Reads extends ReadLog {
     if (isExistenceTest) this.testedForExistence.push(id)
   }
 
-  onEmptyEvery(list: string): void {
-    this.emptyEvery = list
+  onEmptyEvery(call: EmptyEvery): void {
+    this.emptyEvery = call
   }
 
-  /** Notes that the last evaluation counts towards an `eventually`, unlike those that look for a regression. */
-  acceptEvaluation(): void {
-    this.acceptedEmptyEvery = this.emptyEvery
+  onCounterRead(address: string, counter: TrafficCounter): void {
+    this.counters.add(`${address}/${counter}`)
+  }
+
+  override onCall(call: CallRead): void {
+    super.onCall(call)
+    for (const namespace of listPrintedNamespaces(call)) this.printedNamespaces.add(namespace)
+  }
+
+  /**
+   * Notes that the last evaluation counts towards a wait, unlike those that look for a regression.
+   *
+   * @param options.needsEmptyEvery Whether the condition is true only because `emptyEvery` is.
+   * @param options.isMomentary Whether one true result ends the wait, which may rightly be the loss of the last item.
+   */
+  acceptEvaluation(options: { readonly needsEmptyEvery: boolean; readonly isMomentary: boolean }): void {
+    const call = options.needsEmptyEvery ? this.emptyEvery : undefined
+    this.acceptedEmptyEvery = call && { call, wasEmptied: options.isMomentary && this.filledLists.has(call.list.key) }
+  }
+
+  /** Notes that the last evaluation was true, and so ends a `runUntil`. */
+  endWait(): void {
+    this.staleStatus = this.findStaleStatus()
+    const needsEmptyEvery = this.emptyEvery !== undefined && !this.repeatEvaluation({ failsEmptyEvery: true })
+    this.acceptEvaluation({ needsEmptyEvery, isMomentary: true })
   }
 
   /** Notes which cluster's actor system a read was made on, for `findOtherCluster` and `findConstantResult`. */
@@ -146,13 +189,22 @@ export class Reads extends ReadLog {
   override onObjectRead(read: ObjectRead): void {
     super.onObjectRead(read)
     const { resource, namespace, field, value } = read
-    if (this.hasReadItems || !Array.isArray(value)) return
+    if (!Array.isArray(value)) return
     this.readsLists = true
-    this.hasReadItems = value.length > 0
-    if (this.readsOtherCluster || field !== 'items' || namespace === undefined) return
+    const isNamespacedList = field === 'items' && namespace !== undefined
+    if (value.length > 0) {
+      this.hasReadItems = true
+      if (isNamespacedList) this.foundResources.add(resource)
+      // An `always` is evaluated most often, and never ends on a list.
+      if (this.kind !== 'always') this.filledLists.add(getListKey(read))
+    }
+    if (this.hasReadItems || this.readsOtherCluster || !isNamespacedList || read.isExistenceTest) return
     // The resource is looked up now, because its definition may be gone at the end of the run.
     const info = findResourceByName(this.cluster.reader.profile, resource)
-    if (info !== undefined) this.emptyLists.set(`${resource}/${namespace}`, { resource: info, namespace })
+    if (info === undefined) return
+    const key = `${resource}/${namespace}`
+    this.emptyLists.set(key, { resource: info, namespace })
+    if (!this.searchedLists.has(key)) watchForSearch(read, () => this.searchedLists.add(key))
   }
 
   /**
@@ -225,19 +277,15 @@ export class Reads extends ReadLog {
     )
   }
 
-  /** Returns a warning if an `eventually` has ended on `every` over no nodes, or over none of a workload's pods. */
+  /** Returns a warning if a wait has ended on `every` over no nodes, or over none of a workload's pods. */
   findEmptyEvery(): WarningInput | undefined {
-    const list = this.acceptedEmptyEvery
-    if (list === undefined) return undefined
-    return this.createWarning(
-      'empty-list',
-      {
-        finding: `was true while ${list} was empty`,
-        why: 'every(…) is true for an empty list, so the condition may have checked nothing.',
-        fix: 'also require an item, as in list.length > 0 && list.every(…). If the list may be empty, write list.length === 0 || list.every(…).',
-      },
-      'coverage',
-    )
+    if (this.acceptedEmptyEvery === undefined) return undefined
+    const { call, wasEmptied } = this.acceptedEmptyEvery
+    // "No pod is left on the lost node" rightly ends when the last pod has gone, before its replacement exists.
+    if (wasEmptied && this.kind === 'wait') return undefined
+    const finding = `was true while ${call.list.describe()} was empty`
+    const isVoid = !wasEmptied && !demandsAbsence(call)
+    return this.createWarning('empty-list', { finding, ...EMPTY_LIST_ADVICE, isVoid }, 'coverage')
   }
 
   /** Returns a warning if the last evaluation may have taken a stopped actor for a running one. */
@@ -290,14 +338,26 @@ export class Reads extends ReadLog {
     )
   }
 
-  /** Returns a warning if every list was always empty, and objects of its kind have existed only in other namespaces. */
-  findWrongNamespace(listNamespacesWith: (resource: ResourceInfo) => readonly string[]): WarningInput | undefined {
-    if (this.hasReadItems) return undefined
-    for (const { resource, namespace } of this.emptyLists.values()) {
-      const problem = describeWrongNamespace(resource, namespace, listNamespacesWith(resource))
-      if (problem !== undefined) return this.createWarning('wrong-namespace', problem, 'coverage')
+  /** Whether the condition has read a list, with a query or with kubectl. */
+  get hasListed(): boolean {
+    return this.readsLists || this.printedNamespaces.size > 0
+  }
+
+  /**
+   * Returns a warning if kubectl has listed a namespace that never existed. Or if every list was always empty, and
+   * objects of its kind have existed only in other namespaces.
+   *
+   * @param foundResources The resources that the test has found by naming a namespace. It knows where those are, and may
+   *   assert that there are none elsewhere.
+   */
+  findWrongNamespace(history: NamespaceHistory, foundResources: ReadonlySet<string>): WarningInput | undefined {
+    const problems = [...this.printedNamespaces].map((namespace) => findMissingNamespace(history, namespace))
+    for (const [key, list] of this.hasReadItems ? [] : this.emptyLists) {
+      const expectsItems = this.searchedLists.has(key) && !foundResources.has(list.resource.name)
+      problems.push(findWrongNamespace(history, list, expectsItems))
     }
-    return undefined
+    const problem = problems.find((each) => each?.isVoid) ?? problems.find((each) => each !== undefined)
+    return problem && this.createWarning('wrong-namespace', problem, 'coverage')
   }
 
   /** Names the condition at the start of a sentence. */
@@ -372,26 +432,6 @@ export class Reads extends ReadLog {
     if (resource === RELEASE_RESOURCE)
       return { resource: this.cluster.reader.resolve('secrets'), namespace, name: toReleaseSecretName(name, 1) }
     return { resource: this.cluster.reader.resolve(resource), namespace, name }
-  }
-}
-
-/**
- * Describes an empty list if objects of its kind have existed only in other namespaces.
- *
- * @param namespaces The namespaces that have ever had an object of the resource.
- */
-export function describeWrongNamespace(
-  resource: ResourceInfo,
-  namespace: string,
-  namespaces: readonly string[],
-): (WarningAdvice & { readonly finding: string }) | undefined {
-  // The cluster's own objects are no sign that the test has put its objects elsewhere.
-  const other = namespaces.find((each) => !each.startsWith('kube-'))
-  if (other === undefined || namespaces.includes(namespace)) return undefined
-  return {
-    finding: `read a list that was always empty: the namespace ${namespace} has never had a ${resource.kind}, but ${other} has`,
-    why: 'A check such as every(…) is true for an empty list, so the condition may have checked nothing.',
-    fix: `if you meant the other namespace, pass { namespace: '${other}' } to the query.`,
   }
 }
 

@@ -1,20 +1,27 @@
 /**
  * Finds the stale fields of an object: those whose controller is not running, and that disagree with what they
  * summarize. After `faults.stop('replicaset-controller')`, for example, a Deployment's `available` can be trusted until
- * one of its pods is gone. See docs/decisions/0111-a-status-is-stale-when-it-is-wrong.md.
+ * one of its pods is gone.
+ *
+ * The pods' own status can be wrong too. Only the node lifecycle controller marks the pods of a dead node as not ready.
+ * While it cannot react, a pod without a running container therefore counts as not ready. While it can, the minute that
+ * it takes is ordinary behaviour, which correct tests meet.
  */
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByAlias } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
-import type { ApiObject } from '#protocol/objects'
+import { isPodReady } from '#client/controller/pod-utils'
+import type { ApiObject, Pod } from '#protocol/objects'
+import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
 import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { findController } from '#runtime/cluster-state/names/component-instances'
+import { readContext } from '#runtime/cluster-state/queries/actor-context'
 import type { ObjectRead } from '#runtime/cluster-state/queries/reads'
 import { listCurrentControlPlanes } from '#runtime/cluster-state/topology/control-planes'
 import { listScheduledFaults } from '#runtime/faults/schedule'
-import { type FieldValues, SUMMARIZED_KINDS } from './actual-status.ts'
+import { comparePod, type FieldValues, SUMMARIZED_KINDS } from './actual-status.ts'
 
 /** What a test has read pods from: the view of an object, as in `deployment('web').pods`, or a query for pods. */
 export type PodSource = Pick<ObjectRead, 'resource' | 'namespace' | 'name'>
@@ -30,7 +37,17 @@ export interface StaleField extends FieldValues {
 /** No two objects of these kinds share a pod. */
 const SEPARATE_WORKLOADS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job']
 
-const CONTROLLERS = [...new Set([...SUMMARIZED_KINDS.values()].flatMap(({ controllers }) => controllers))]
+const NODE_CONTROLLER = 'node-lifecycle-controller'
+
+const CONTROLLERS = [
+  NODE_CONTROLLER,
+  ...new Set([...SUMMARIZED_KINDS.values()].flatMap(({ controllers }) => controllers)),
+]
+
+export const STALE_STATUS_ADVICE = {
+  why: 'An object keeps its last status meanwhile, so a workload can look healthy although it is down.',
+  fix: "end the fault before the check, or check the requests from traffic(…) in place of a status. To test that a workload's status is frozen, also read its pods, as in deployment('web').pods.length.",
+}
 
 /** The fields that are outside the `status` of their objects. */
 const TOP_LEVEL_FIELDS = ['subsets', 'endpoints']
@@ -40,19 +57,21 @@ export class StaleFields {
   private readonly cluster: Cluster
   private readonly isStopped: (controller: string) => boolean
   private readonly known = new Map<ApiObject, ReadonlyMap<string, StaleField>>()
+  private knownDeadPods: ReadonlySet<string | undefined> | undefined
 
   /**
-   * Returns undefined unless a controller is down during a fault of the test. A random fault alone does not count,
-   * because the test cannot foresee it, and it ends by itself.
+   * Returns undefined unless a controller is down or cannot write during a fault of the test. A random fault alone does
+   * not count, because the test cannot foresee it, and it ends by itself.
    */
   static find(cluster: Cluster): StaleFields | undefined {
     const { system } = cluster
     const hasFault = listScheduledFaults(system).some(({ owner, status }) => owner === 'script' && status === 'active')
     if (!hasFault) return undefined
     const hosts = listCurrentControlPlanes(system, cluster.options)
+    const { isServing } = cluster.reader
     const isWorking = (address: string): boolean => {
       const process = system.incarnation(address)?.process
-      return process !== undefined && !system.internals.paused.has(process)
+      return isServing && process !== undefined && !system.internals.paused.has(process)
     }
     const isStopped = (role: string): boolean => {
       const addresses = hosts.map((host) => `${role}/${host}`)
@@ -107,23 +126,34 @@ export class StaleFields {
 
   private compare(object: ApiObject): ReadonlyMap<string, StaleField> {
     const fields = new Map<string, StaleField>()
-    const kind = SUMMARIZED_KINDS.get(object.kind)
-    const controller = kind?.controllers.find(this.isStopped)
-    if (kind === undefined || controller === undefined || isCustomResource(object)) return fields
+    const isPod = object.kind === 'Pod'
+    const kind = isPod ? { controllers: [], compare: comparePod } : SUMMARIZED_KINDS.get(object.kind)
+    if (kind === undefined || isCustomResource(object)) return fields
+    const { deadPods } = this
+    const controller = kind.controllers.find(this.isStopped) ?? (deadPods.size > 0 ? NODE_CONTROLLER : undefined)
+    if (controller === undefined) return fields
     const { reader, options, system } = this.cluster
-    const source = { reader, features: resolveFeatures(options), clockMs: system.options.epochMs + system.now }
+    const clockMs = system.options.epochMs + system.now
+    const source = { reader, features: resolveFeatures(options), clockMs, deadPods }
     const comparison = withoutReportingReads(() => kind.compare(object as never, source))
     const id = formatObjectId(object.kind, object.metadata)
-    const isShownBy = (source: PodSource): boolean => !this.isOtherWorkload(object, source)
+    const isShownBy = (source: PodSource): boolean => !isPod && !this.isOtherWorkload(object, source)
+    const cause = reader.isServing ? `${controller} is not running` : 'the control plane cannot write'
     for (const [field, values] of Object.entries(comparison)) {
       const { stored, actual } = values
       if (stored === actual) continue
       const isShort = typeof actual !== 'object' && actual !== undefined
       const difference = isShort ? `is ${stored}, but would be ${actual}` : 'is out of date'
-      const problem = `${controller} is not running, so the status is stale: \`${field}\` of ${id} ${difference}`
+      const problem = `${cause}, so the status is stale: \`${field}\` of ${id} ${difference}`
       fields.set(field, { ...values, problem, isShownBy })
     }
     return fields
+  }
+
+  private get deadPods(): ReadonlySet<string | undefined> {
+    const find = () => (this.isStopped(NODE_CONTROLLER) ? findDeadPods(this.cluster) : new Set<string>())
+    this.knownDeadPods ??= withoutReportingReads(find)
+    return this.knownDeadPods
   }
 
   private isOtherWorkload({ kind, metadata }: ApiObject, { resource, namespace, name }: PodSource): boolean {
@@ -131,6 +161,20 @@ export class StaleFields {
     const isSame = sourceKind === kind && namespace === metadata.namespace && name === metadata.name
     return !isSame && SEPARATE_WORKLOADS.includes(kind) && SEPARATE_WORKLOADS.includes(sourceKind)
   }
+}
+
+/** Returns the UIDs of the pods that are stored as ready, although none of their containers runs. */
+function findDeadPods({ system, reader }: Cluster): Set<string | undefined> {
+  const running = new Set<string | undefined>()
+  for (const address of system.addresses) {
+    const context = system.machineId(address) === 'container' ? readContext<'container'>(system, address) : undefined
+    if (context !== undefined && context.exit === undefined) running.add(context.podUid)
+  }
+  // The containers of a static pod have the UID of its manifest, and not that of its mirror pod.
+  const isRunning = ({ metadata }: Pod): boolean =>
+    running.has(metadata.annotations?.[MIRROR_POD_ANNOTATION] ?? metadata.uid)
+  const dead = (reader.list('pods') as Pod[]).filter((pod) => isPodReady(pod) && !isRunning(pod))
+  return new Set(dead.map(({ metadata }) => metadata.uid))
 }
 
 /** A custom resource may have a kind such as `Service` too. */

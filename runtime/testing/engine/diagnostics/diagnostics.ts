@@ -127,6 +127,6 @@ export class Diagnostics {
   }
 
   private get timeAndSeed(): Pick<Diagnostic, 'atMs' | 'seed'> {
-    return { atMs: this.cluster.now, seed: this.cluster.system.seed }
+    return { atMs: this.cluster.system.now, seed: this.cluster.system.seed }
   }
 }

@@ -12,6 +12,7 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import type { StatusFreshness } from '#runtime/cluster/waits/waiting'
 import { type Attempt, evaluateClusterPredicate, NoDataError } from '#runtime/cluster-state/condition'
 import type { ObjectMirror } from '#runtime/cluster-state/queries/object-mirror'
+import { listScheduledFaults } from '#runtime/faults/schedule'
 import type { NameTracker } from '../coverage/names.ts'
 import { Reads } from '../coverage/reads.ts'
 import { describeAssertion, RunEndedError } from '../errors.ts'
@@ -23,6 +24,9 @@ import { describeAssertion, RunEndedError } from '../errors.ts'
  */
 export type ClusterPredicate = (cluster: Cluster) => boolean | undefined
 
+/** How long an `always` goes unexamined for a stale status while nothing is written and no fault changes. */
+const EXAMINATION_INTERVAL_MS = 5_000
+
 /** A condition of a test, with what it has read and returned so far. */
 export class Condition extends Reads {
   wasTrue = false
@@ -31,8 +35,8 @@ export class Condition extends Reads {
   /** Whether idle time may be skipped even if the condition reads the clock. See `ClockSampler`. */
   isSampled = false
   lastAttempt: Attempt = { value: false }
-  /** The last revision at which an `always` was examined for a stale status. */
-  private examinedRevision = -1
+  /** The state in which an `always` was last examined for a stale status. */
+  private examined: { readonly revision: number; readonly faults: object; readonly atMs: number } | undefined
   private readonly predicate: ClusterPredicate
   /** The kind and the name, with which an error begins. */
   private readonly label: string
@@ -87,7 +91,7 @@ export class Condition extends Reads {
       // A result that is true only because the object was deleted is retried, since the object may be recreated.
       const result = value && (this.kind === 'always' || !this.isVacuous)
       if (this.kind === 'eventually') this.staleStatus = result ? this.findStaleStatus() : undefined
-      else if (this.kind === 'always' && result) this.noteStaleStatus(cluster.reader.readRevision)
+      else if (this.kind === 'always' && result) this.noteStaleStatus(cluster)
       onResult(result)
       this.wasTrue ||= result === true
     }
@@ -96,10 +100,23 @@ export class Condition extends Reads {
     cluster.reader.readEachRevisionAfter(this.readsObjects ? revision : Infinity, evaluateOnce)
   }
 
-  /** An `always` can be evaluated very often between two writes, as it is while the control plane is down. */
-  private noteStaleStatus(revision: number): void {
-    if (revision === this.examinedRevision) return
-    this.examinedRevision = revision
+  /** Makes the next evaluation of an `always` look for a stale status in any case. */
+  examineAgain(): void {
+    this.examined = undefined
+  }
+
+  /**
+   * An `always` can be evaluated very often between two writes, as it is while the control plane is down. Without a
+   * write, a status turns stale only if a fault stops its controller while it lags, or if a container dies.
+   */
+  private noteStaleStatus({ reader, system, clock }: Cluster): void {
+    const faults = listScheduledFaults(system)
+    if (faults.length === 0) return
+    const { examined } = this
+    const revision = reader.readRevision
+    const isUnchanged = examined?.revision === revision && examined.faults === faults
+    if (isUnchanged && clock.now < examined.atMs + EXAMINATION_INTERVAL_MS) return
+    this.examined = { revision, faults, atMs: clock.now }
     this.staleStatus ??= this.findStaleStatus()
   }
 

@@ -120,7 +120,7 @@ export class GeneratedFaults {
 
   /** Returns a hint for a failed assertion or command, if a fault acted shortly before it and may be its cause. */
   suggestWaitingForRecovery(): string[] {
-    const { now } = this.cluster
+    const { now } = this.cluster.system
     const sinceMs = Math.max(this.actionStartMs, now - RECENT_MS)
     const recent = this.handles.findLast((handle) => hasTakenEffect(handle) && getEndMs(handle) >= sinceMs)
     if (recent === undefined) return []
@@ -140,7 +140,7 @@ export class GeneratedFaults {
     if (isGenerator || source.length > 0) getClusterObservers(this.cluster.system).expectsGeneratedFaults = true
     this.source = source
     this.action = 0
-    this.originMs = this.cluster.now
+    this.originMs = this.cluster.system.now
     this.earliestMs = this.findEarliestMs()
     this.unwatchHosts?.()
     const isAutoscaled = this.cluster.options.nodePools.some(({ maxSize }) => maxSize !== undefined)
@@ -156,8 +156,8 @@ export class GeneratedFaults {
    */
   beginAction({ isOrigin = false } = {}): void {
     this.action++
-    this.actionStartMs = this.cluster.now
-    if (isOrigin) this.originMs = this.cluster.now
+    this.actionStartMs = this.cluster.system.now
+    if (isOrigin) this.originMs = this.cluster.system.now
     this.earliestMs = this.findEarliestMs()
     this.queue = this.queue.filter(({ anchor }) => anchor === undefined)
     this.enqueue(this.listFaultsOfAction())
@@ -168,7 +168,7 @@ export class GeneratedFaults {
    * faults continue in any case.
    */
   setWaiting(isWaiting: boolean): void {
-    const { now } = this.cluster
+    const { now } = this.cluster.system
     if (isWaiting === this.isWaiting) return
     if (isWaiting) this.waits.push({ fromMs: now, toMs: Infinity })
     else for (const wait of this.waits) wait.toMs = Math.min(wait.toMs, now)
@@ -205,7 +205,7 @@ export class GeneratedFaults {
   }
 
   private findEarliestMs(): number {
-    return Math.ceil(this.activeUntilMs ?? this.cluster.now)
+    return Math.ceil(this.activeUntilMs ?? this.cluster.system.now)
   }
 
   /**
@@ -249,7 +249,7 @@ export class GeneratedFaults {
 
   /** Queues the faults that have a start time. Those with a trigger, or due and without an anchor, are injected now. */
   private enqueue(faults: readonly Fault[]): void {
-    const { now } = this.cluster
+    const { now } = this.cluster.system
     for (const fault of faults) {
       const start = getStartMs(fault, now)
       if (start === undefined || (start <= now && fault.anchor === undefined)) this.schedule(fault)
@@ -264,7 +264,8 @@ export class GeneratedFaults {
    * has passed are dropped, and none is scheduled while an `eventually` is open.
    */
   private scheduleNext(): void {
-    const { system, now } = this.cluster
+    const { system } = this.cluster
+    const { now } = system
     this.next?.unsubscribe()
     if (this.next?.handle.status === 'pending') this.cancel(this.next.handle)
     this.next = undefined

@@ -57,27 +57,6 @@ export const monitorTrafficSenders = (run: RunContext): Monitor =>
 
 export const monitorCommandWarnings = (run: RunContext): Monitor => ({ finish: () => reportCommandWarnings(run) })
 
-/** Warns of a command such as `kubectl delete -l` that has selected no object in any run. A fault may empty one run. */
-export const monitorCommandSelections = (run: RunContext): Monitor =>
-  requireAtEnd(run, () =>
-    [...run.cluster.kubectl.runner.selections].map(([line, { verb, hasMatched }]) => {
-      const id = `selection of ${line}`
-      if (hasMatched) return { id, problem: undefined }
-      const exemption = verb === 'delete' ? ' If there may be nothing to delete, add --ignore-not-found.' : ''
-      return {
-        id,
-        problem: {
-          id: `kubectl:${verb}`,
-          kind: 'name',
-          property: id,
-          message: `"${line}" selected no object.`,
-          why: 'The command changed nothing, so its effect was not tested.',
-          fix: `check the selector and the namespace.${exemption}`,
-        },
-      }
-    }),
-  )
-
 /** Turns the warnings that kubectl and Helm have printed into warnings of the run. Each is reported only once. */
 export function reportCommandWarnings({ cluster, diagnostics }: Pick<RunContext, 'cluster' | 'diagnostics'>): void {
   const { warnings } = cluster.kubectl.runner

@@ -67,10 +67,12 @@ function requireReadsOfTestedCluster({ diagnostics, names }: RunContext, conditi
 }
 
 /** Without this rule, `c.get('pods').every(…)` would pass on the empty list of `default`, with the pods in `shop`. */
-function requireListsInUsedNamespaces({ diagnostics, names }: RunContext, conditions: readonly Condition[]): void {
-  for (const condition of conditions.filter(({ readsLists }) => readsLists)) {
-    const problem = condition.findWrongNamespace((resource) => names.listNamespacesWith(resource))
-    diagnostics.require(`lists of ${condition.kind}: ${condition.name}`, problem)
+function requireListsInUsedNamespaces(run: RunContext, conditions: readonly Condition[]): void {
+  const readers = [...conditions, ...run.names.waits, ...(run.scriptReads ? [run.scriptReads.lists] : [])]
+  const foundResources = new Set(readers.flatMap((reader) => [...reader.foundResources]))
+  for (const condition of conditions.filter(({ hasListed }) => hasListed)) {
+    const problem = condition.findWrongNamespace(run.names, foundResources)
+    run.diagnostics.require(`lists of ${condition.kind}: ${condition.name}`, problem)
   }
 }
 
@@ -99,5 +101,6 @@ function warnOfUnseenActorStates(run: RunContext, conditions: readonly Condition
 
 /** Otherwise "all pods of api are ready" would pass while a quota refuses every pod. */
 function warnOfEmptyLists(run: RunContext, conditions: readonly Condition[]): void {
-  for (const warning of conditions.flatMap((condition) => condition.findEmptyEvery() ?? [])) run.warn(warning)
+  const waits = [...conditions, ...run.names.waits]
+  for (const warning of waits.flatMap((reads) => reads.findEmptyEvery() ?? [])) run.warn(warning)
 }

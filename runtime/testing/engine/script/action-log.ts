@@ -26,10 +26,10 @@ export class ActionLog {
   add(kind: ActionKind): void {
     const { cluster, names } = this.run
     this.anchorFaults({ isOrigin: this.firstActionMs === undefined })
-    this.firstActionMs ??= cluster.now
-    this.lastActionMs = cluster.now
+    this.firstActionMs ??= cluster.system.now
+    this.lastActionMs = cluster.system.now
     this.waitsBeforeLastAction = names.waits.length
-    this.lastAction = { kind, atMs: cluster.now, revision: cluster.revision, checks: this.countChecks() }
+    this.lastAction = { kind, atMs: cluster.system.now, revision: cluster.revision, checks: this.countChecks() }
   }
 
   /**

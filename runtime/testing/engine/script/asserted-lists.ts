@@ -1,33 +1,47 @@
 /**
- * Warns of an assertion about a list in the wrong namespace. For example, `expect(kubectl('get pods')).not.toContain(
- * 'Pending')` passes on the empty list of `default`, although the pods are in `shop`.
+ * Warns of an assertion about an empty list. For example, `expect(kubectl('get pods')).not.toContain('Pending')` passes
+ * on the empty list of `default`, although the pods are in `shop`. And "every pod of web is ready" passes while a quota
+ * refuses them all.
  */
 
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import type { ObjectRead } from '#runtime/cluster-state/queries/reads'
-import { describeWrongNamespace } from '../coverage/reads.ts'
+import { type EmptyEvery, type ExpectedList, getListKey } from '#runtime/cluster-state/queries/empty-lists'
+import { type CallRead, type ObjectRead, POD_LIST_FIELDS } from '#runtime/cluster-state/queries/reads'
+import { demandsAbsence, EMPTY_LIST_ADVICE } from '../coverage/empty-every.ts'
+import {
+  findMissingNamespace,
+  findWrongNamespace,
+  listPrintedNamespaces,
+  type NamespaceProblem,
+  watchForSearch,
+} from '../coverage/namespaces.ts'
 import type { RunContext } from '../run-context.ts'
+import type { AssertionMark, AssertionMarks } from './assertion-marks.ts'
 
 interface EmptyList {
   readonly resource: ResourceInfo
   readonly namespace: string
-  /** The number of assertions before the first read of the list. */
-  readonly assertionCount: number
+  readonly searches: AssertionMark[]
 }
 
-const SEARCH_METHODS = ['every', 'some', 'filter', 'find'] as const
-
-const POD_OWNERS = ['replicasets', 'statefulsets', 'daemonsets', 'jobs', 'cronjobs']
+const formatProperty = (listKey: string): string => `asserted items of ${listKey}`
 
 export class AssertedLists {
-  private readonly run: RunContext
-  private readonly emptyLists = new Map<string, EmptyList>()
   /** A script that has found objects of a resource knows where they are, and may assert that there are none elsewhere. */
-  private readonly foundResources = new Set<string>()
-  private modelAssertionCount = 0
+  readonly foundResources = new Set<string>()
+  private readonly run: RunContext
+  private readonly marks: AssertionMarks
+  private readonly emptyLists = new Map<string, EmptyList>()
+  /** For each namespace, the commands that have printed one of its lists. */
+  private readonly printedNamespaces = new Map<string, AssertionMark[]>()
+  /** The last call of `every` on each empty list that should have items, and whether the script has seen items since. */
+  private readonly emptyEveries = new Map<string, { readonly call: EmptyEvery; hasFilled: boolean }>()
+  /** The keys of such lists whose length the script has read. */
+  private readonly measuredLists = new Set<string>()
 
-  constructor(run: RunContext) {
+  constructor(run: RunContext, marks: AssertionMarks) {
     this.run = run
+    this.marks = marks
   }
 
   /**
@@ -35,69 +49,106 @@ export class AssertedLists {
    * `every`, because a script that only measures the list may be asserting that the namespace has no such object.
    */
   onQuery(read: ObjectRead): void {
-    const { value, selector, namespace } = read
-    const isWholeEmptyList =
-      read.field === 'items' && Array.isArray(value) && value.length === 0 && selector === undefined
-    if (!isWholeEmptyList) return this.onSearch(read)
-    if (namespace === undefined) return
-    for (const method of SEARCH_METHODS) {
-      const search = (...args: unknown[]): unknown => {
-        this.onSearch({ ...read, value: [] })
-        return Reflect.apply(Array.prototype[method], value, args)
-      }
-      // Each query returns an array of its own, and comparisons ignore a property that is not enumerable.
-      Object.defineProperty(value, method, { value: search, configurable: true })
-    }
+    const { value, field, namespace } = read
+    if (!Array.isArray(value)) return
+    if (value.length > 0) this.noteItems(read)
+    else if (field === 'items' && namespace !== undefined) watchForSearch(read, () => this.noteSearch(read))
   }
 
-  /** Notes a list that the script has searched or printed. `exists` and `kubectl get -n` may assert that there is nothing. */
-  onSearch({ resource, namespace, field, value, isExistenceTest }: ObjectRead): void {
-    if (field !== 'items' || namespace === undefined || !Array.isArray(value)) return
-    const key = `${resource}/${namespace}`
-    if (value.length > 0) this.foundResources.add(resource)
-    if (value.length > 0 || isExistenceTest || this.emptyLists.has(key)) return
+  /** Notes a command whose result the script has seen, and the lists that the result came from. */
+  onCall(call: CallRead, sources: readonly (ObjectRead | undefined)[]): void {
+    for (const namespace of new Set(listPrintedNamespaces(call))) {
+      const prints = this.printedNamespaces.get(namespace) ?? []
+      prints.push(this.marks.mark())
+      this.printedNamespaces.set(namespace, prints)
+    }
+    // A command such as `kubectl describe` also makes lists that the script has not asked for.
+    const [only] = sources
+    if (!call.showsTargets || sources.length !== 1 || !Array.isArray(only?.value)) return
+    if (only.value.length > 0) this.noteItems(only)
+    // `kubectl get -n` may assert that there is nothing.
+    else if (!call.coversNamedNamespace) this.noteSearch(only)
+  }
+
+  onEmptyEvery(call: EmptyEvery): void {
+    this.emptyEveries.set(call.list.key, { call, hasFilled: false })
+  }
+
+  onEmptyListMeasured({ key }: ExpectedList): void {
+    this.measuredLists.add(key)
+  }
+
+  /** Reports the lists that should have had items. */
+  finish(): void {
+    const { names } = this.run
+    const missing = new Set<string>()
+    for (const [namespace, prints] of this.printedNamespaces) {
+      if (!prints.some((mark) => this.marks.isAssertedLater(mark))) continue
+      const problem = findMissingNamespace(names, namespace)
+      if (problem !== undefined) missing.add(namespace)
+      this.requireNamespace(`asserted namespace ${namespace}`, problem, prints)
+    }
+    for (const [key, list] of this.emptyLists) {
+      if (missing.has(list.namespace) || !list.searches.some((mark) => this.marks.isAssertedLater(mark))) continue
+      const problem = this.isDeliberate(list) ? undefined : findWrongNamespace(names, list, true)
+      this.requireNamespace(`asserted list of ${key}`, problem, list.searches)
+    }
+    this.warnOfEmptyEveries()
+  }
+
+  private noteItems(read: ObjectRead): void {
+    if (read.field === 'items' && read.namespace !== undefined) this.foundResources.add(read.resource)
+    if (read.resource !== 'nodes' && !POD_LIST_FIELDS.includes(read.field)) return
+    const key = getListKey(read)
+    const emptyEvery = this.emptyEveries.get(key)
+    if (emptyEvery !== undefined) emptyEvery.hasFilled = true
+    // A run in which the list has items keeps the check from being void.
+    this.run.diagnostics.noteCheck(formatProperty(key))
+  }
+
+  private noteSearch({ resource, namespace }: ObjectRead): void {
     // The resource is looked up now, because its definition may be gone at the end of the run.
     const info = findResourceByName(this.run.cluster.reader.profile, resource)
-    if (info !== undefined) this.emptyLists.set(key, { resource: info, namespace, assertionCount: this.assertionCount })
+    if (info === undefined || namespace === undefined) return
+    const key = `${resource}/${namespace}`
+    const list = this.emptyLists.get(key) ?? { resource: info, namespace, searches: [] }
+    list.searches.push(this.marks.mark())
+    this.emptyLists.set(key, list)
   }
 
-  /** Notes that one of a model's `assertions` has returned. It may use a library whose calls are not counted. */
-  onModelAssertion(): void {
-    this.modelAssertionCount++
+  private requireNamespace(id: string, problem: NamespaceProblem | undefined, reads: readonly AssertionMark[]): void {
+    if (problem === undefined) return this.run.diagnostics.require(id)
+    const { finding, ...advice } = problem
+    this.run.diagnostics.require(id, {
+      id: 'wrong-namespace',
+      kind: 'coverage',
+      property: id,
+      message: `An assertion ${finding}.`,
+      ...advice,
+      isVoid: advice.isVoid === true && reads.some((mark) => this.marks.isAssertedNext(mark)),
+    })
   }
 
-  /** Requires each empty list that an assertion has followed to be in a namespace that has had such objects. */
-  finish(): void {
-    for (const [key, { resource, namespace, assertionCount }] of this.emptyLists) {
-      if (assertionCount === this.assertionCount) continue
-      const id = `asserted list of ${key}`
-      const problem = this.isDeliberate(resource, namespace)
-        ? undefined
-        : describeWrongNamespace(resource, namespace, this.run.names.listNamespacesWith(resource))
-      this.run.diagnostics.require(
-        id,
-        problem && {
-          id: 'wrong-namespace',
-          kind: 'coverage',
-          property: id,
-          message: `An assertion ${problem.finding}.`,
-          why: 'A check such as every(…) is true for an empty list, so the assertion may have checked nothing.',
-          fix: `${problem.fix} To assert that there is none, use cluster.exists('${resource.name}', { namespace: '${namespace}' }).`,
-        },
-      )
+  /** No assertion need be counted: the result of `every` serves a check, even if `node:assert` or a loop makes it. */
+  private warnOfEmptyEveries(): void {
+    for (const [key, { call, hasFilled }] of this.emptyEveries) {
+      const property = formatProperty(key)
+      this.run.diagnostics.noteCheck(property)
+      if (this.measuredLists.has(key)) continue
+      this.run.warn({
+        id: 'empty-list',
+        kind: 'coverage',
+        property,
+        message: `An assertion called every(…) while ${call.list.describe()} was empty.`,
+        ...EMPTY_LIST_ADVICE,
+        // A loop that checks the pods again and again may rightly meet a moment without any.
+        isVoid: !hasFilled && !demandsAbsence(call),
+      })
     }
   }
 
-  /** A namespace with a workload is the right place to look for pods, even if a policy has refused all of them. */
-  private isDeliberate(resource: ResourceInfo, namespace: string): boolean {
-    const { names, cluster } = this.run
+  private isDeliberate({ resource, namespace }: EmptyList): boolean {
     if (this.foundResources.has(resource.name)) return true
-    const hasHad = (owner: string) => names.listNamespacesWith(cluster.reader.resolve(owner)).includes(namespace)
-    return resource.name === 'pods' && POD_OWNERS.some(hasHad)
-  }
-
-  /** The assertions so far, including those of a model. */
-  get assertionCount(): number {
-    return this.run.assertions.count + this.modelAssertionCount
+    return resource.name === 'pods' && this.run.names.hasHadWorkload(namespace)
   }
 }

@@ -5,32 +5,37 @@
 
 import type { ApiObject } from '#protocol/objects'
 import { type ObjectRead, POD_LIST_FIELDS } from '#runtime/cluster-state/queries/reads'
-import { type PodSource, type StaleField, StaleFields } from '../coverage/stopped-controllers.ts'
+import { type PodSource, STALE_STATUS_ADVICE, type StaleField, StaleFields } from '../coverage/stopped-controllers.ts'
 import type { RunContext } from '../run-context.ts'
+import type { AssertionMark, AssertionMarks } from './assertion-marks.ts'
 
 interface StaleRead {
   readonly atMs: number
   readonly field: StaleField
-  /** The number of assertions before the read. */
-  readonly assertionCount: number
+  readonly mark: AssertionMark
 }
 
 export class AssertedStatuses {
   private readonly run: RunContext
-  private readonly countAssertions: () => number
-  private staleRead: StaleRead | undefined
+  private readonly marks: AssertionMarks
+  private staleReads: StaleRead[] = []
   /** The pods that the script has read at `atMs`. Beside a status, they show the difference, which it may be testing. */
   private podReads: { readonly atMs: number; readonly sources: PodSource[] } = { atMs: -Infinity, sources: [] }
 
-  constructor(run: RunContext, countAssertions: () => number) {
+  constructor(run: RunContext, marks: AssertionMarks) {
     this.run = run
-    this.countAssertions = countAssertions
+    this.marks = marks
   }
 
   onQuery(read: ObjectRead): void {
     const { cluster } = this.run
     if (read.resource === 'pods' || POD_LIST_FIELDS.includes(read.field)) this.notePodRead(read)
     const stale = read.field === 'object' ? undefined : StaleFields.find(cluster)?.findInRead(read)
+    if (stale !== undefined) this.noteRead(stale)
+  }
+
+  onListedPodReady(pod: ApiObject): void {
+    const stale = StaleFields.find(this.run.cluster)?.findInView(pod, 'ready', true)
     if (stale !== undefined) this.noteRead(stale)
   }
 
@@ -45,15 +50,17 @@ export class AssertedStatuses {
 
   /** Warns if an assertion has followed the read of a stale status. */
   finish(): void {
-    const { staleRead } = this
-    if (staleRead === undefined || staleRead.assertionCount === this.countAssertions()) return
+    const { staleReads, marks } = this
+    const asserted = staleReads.find(({ mark }) => marks.isAssertedAtOnce(mark))
+    const staleRead = asserted ?? staleReads.find(({ mark }) => marks.isAssertedLater(mark))
+    if (staleRead === undefined) return
     this.run.warn({
       id: 'stale-status',
       kind: 'coverage',
       property: 'asserted status',
       message: `An assertion read a status that nothing was updating: ${staleRead.field.problem}.`,
-      why: 'An object keeps its last status meanwhile, so a workload can look healthy although it is down.',
-      fix: "start the controller before the assertion. If you mean to test that the status is frozen, also assert on the pods, as in deployment('web').pods.length.",
+      ...STALE_STATUS_ADVICE,
+      isVoid: asserted !== undefined,
     })
   }
 
@@ -62,12 +69,12 @@ export class AssertedStatuses {
     const atMs = this.run.cluster.clock.now
     if (this.podReads.atMs !== atMs) this.podReads = { atMs, sources: [] }
     this.podReads.sources.push(source)
-    if (this.staleRead?.atMs === atMs && this.staleRead.field.isShownBy(source)) this.staleRead = undefined
+    this.staleReads = this.staleReads.filter((read) => read.atMs !== atMs || !read.field.isShownBy(source))
   }
 
   private noteRead(field: StaleField): void {
     const atMs = this.run.cluster.clock.now
     const isShown = this.podReads.atMs === atMs && this.podReads.sources.some(field.isShownBy)
-    if (!isShown) this.staleRead ??= { atMs, field, assertionCount: this.countAssertions() }
+    if (!isShown) this.staleReads.push({ atMs, field, mark: this.marks.mark() })
   }
 }

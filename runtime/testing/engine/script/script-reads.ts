@@ -13,7 +13,7 @@ import { addScriptListener } from '#runtime/actor-system/handles/reads'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { readTrafficContext } from '#runtime/cluster/traffic/traffic'
 import { describeUnmetCondition } from '#runtime/cluster/waits/readiness'
-import { filterBySelector } from '#runtime/cluster-state/names/selection'
+import type { EmptyEvery, ExpectedList } from '#runtime/cluster-state/queries/empty-lists'
 import { type ConditionReads, getReadKey, ReadLog } from '#runtime/cluster-state/queries/read-log'
 import {
   type CallRead,
@@ -23,13 +23,15 @@ import {
   type TrafficCounter,
 } from '#runtime/cluster-state/queries/reads'
 import { type ListFailedRequests, RequestReads } from '#runtime/cluster-state/queries/request-reads'
-import { readViewFields } from '#runtime/cluster-state/queries/view-fields'
 import { listTrafficGenerators } from '../coverage/traffic.ts'
 import type { RunContext } from '../run-context.ts'
 import type { DiagnosticInput } from '../verdict.ts'
 import { observeActions } from './actions.ts'
 import { AssertedLists } from './asserted-lists.ts'
 import { AssertedStatuses } from './asserted-statuses.ts'
+import { AssertionMarks } from './assertion-marks.ts'
+import { Baselines } from './baselines.ts'
+import { readAgain } from './read-again.ts'
 
 /** The state just before a command or a fault of the script. */
 export interface StateBeforeAction {
@@ -56,6 +58,8 @@ const MAX_SEARCHED_REVISIONS = 1_000
 export class ScriptReads implements ObjectReadListener {
   lastAction: StateBeforeAction | undefined
   readonly stop: () => void
+  readonly marks: AssertionMarks
+  readonly baselines: Baselines
   readonly lists: AssertedLists
   readonly statuses: AssertedStatuses
   private readonly run: RunContext
@@ -75,8 +79,10 @@ export class ScriptReads implements ObjectReadListener {
   constructor(run: RunContext) {
     const { system, reader } = run.cluster
     this.run = run
-    this.lists = new AssertedLists(run)
-    this.statuses = new AssertedStatuses(run, () => this.lists.assertionCount)
+    this.marks = new AssertionMarks(run)
+    this.baselines = new Baselines(run, this.marks)
+    this.lists = new AssertedLists(run, this.marks)
+    this.statuses = new AssertedStatuses(run, this.marks)
     this.stop = addScriptListener(system, this)
     const stopObserving = observeActions(run.cluster, () => {
       const traffic = listTrafficGenerators(system).map((each) => [each, readTrafficContext(system, each)] as const)
@@ -87,10 +93,27 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   onObjectRead(read: ObjectRead): void {
-    this.lists.onQuery(read)
-    this.statuses.onQuery(read)
     // The script may change the list that it has received.
     this.addObject('value', { ...read, value: Array.isArray(read.value) ? [...read.value] : read.value })
+    this.lists.onQuery(read)
+    this.statuses.onQuery(read)
+    this.baselines.onQuery(read)
+  }
+
+  onListedPodReady(pod: ApiObject): void {
+    this.statuses.onListedPodReady(pod)
+  }
+
+  onEmptyEvery(call: EmptyEvery): void {
+    this.lists.onEmptyEvery(call)
+  }
+
+  onEmptyListMeasured(list: ExpectedList): void {
+    this.lists.onEmptyListMeasured(list)
+  }
+
+  onClockRead(): void {
+    this.baselines.onClockRead()
   }
 
   onFieldRead({ target: { resource, namespace, name, sources }, field, value }: FieldRead): void {
@@ -114,6 +137,7 @@ export class ScriptReads implements ObjectReadListener {
     const last = readTrafficContext(this.run.cluster.system, address as Address)?.last
     if (last?.failure !== undefined) this.addService(last.ip)
     this.add(`${address}/${counter}`, { type: 'counter', address: address as Address, counter })
+    this.baselines.onCounterRead(address as Address, counter)
   }
 
   /** Logs a read of a traffic's results. A failure then lists the requests that have failed since the previous read. */
@@ -126,7 +150,8 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   /** Logs a command or a request whose result the script has seen, and the objects that this result came from. */
-  onCall({ startMs, description, targets, showsTargets, coversNamedNamespace, failedIp }: CallRead): void {
+  onCall(call: CallRead): void {
+    const { startMs, description, targets, showsTargets, failedIp } = call
     // The time that a read itself takes does not count, so a script can make several requests and then compare them.
     if (this.readAtMs === startMs) this.readAtMs = this.run.cluster.clock.now
     if (failedIp !== undefined) this.addService(failedIp)
@@ -134,10 +159,7 @@ export class ScriptReads implements ObjectReadListener {
     // object. No write explains an error or the output of a container, so there the call itself comes last.
     if (showsTargets) this.onOtherRead(description, () => description)
     const sources = targets.map((target) => this.addSource(target))
-    // A command such as `kubectl describe` also makes lists that the script has not asked for.
-    const [only] = sources
-    if (showsTargets && sources.length === 1 && only !== undefined)
-      this.lists.onSearch({ ...only, isExistenceTest: coversNamedNamespace === true })
+    this.lists.onCall(call, sources)
     if (!showsTargets) this.onOtherRead(description, () => description)
   }
 
@@ -225,6 +247,7 @@ export class ScriptReads implements ObjectReadListener {
       this.requestReads.clear()
       this.lastActor = undefined
     }
+    this.marks.onRead()
     this.requestReads.noteOtherRead()
     this.lastAssertionCount = assertionCount
     if (this.readAtMs !== cluster.clock.now) {
@@ -247,16 +270,6 @@ class ScriptLog extends ReadLog {
   protected override addHeading(lines: readonly string[]): string[] {
     return ['The test last read:', ...lines.map((line) => `  ${line}`)]
   }
-}
-
-/** Repeats a read on the present state. It bypasses the cluster's queries, so that the test is not credited with it. */
-export function readAgain(cluster: Cluster, read: Omit<ObjectRead, 'value'>): unknown {
-  const { resource, namespace, name, selector, field } = read
-  const { system, options, reader } = cluster
-  if (name === undefined) return filterBySelector(reader.list(resource, namespace), selector)
-  if (field === 'object') return reader.find(resource, name, namespace)
-  const source = { system, options, reader, queries: reader }
-  return Reflect.get(readViewFields(source, { resource, name, namespace }), field)
 }
 
 /** Finds the write that gave a value its present content, by reading it again at each recent revision. */

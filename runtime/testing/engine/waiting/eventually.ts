@@ -130,18 +130,19 @@ export class EventuallyCondition {
     // The condition may have been false in the writes that the watch of a real cluster has missed.
     if (cluster.reader.mirror?.findGap(this.trueSinceMs ?? Infinity, this.condition.mirroredResources))
       this.restartWindow()
-    if (faults.some((fault) => isActiveGeneratedFault(fault, cluster.now))) return false
+    if (faults.some((fault) => isActiveGeneratedFault(fault, cluster.system.now))) return false
     const { withinMs } = this.definition.wait
     const { stableUntilMs = Infinity } = this.definition
     if (this.startMs === undefined) {
-      this.startMs = cluster.now
+      this.startMs = cluster.system.now
       this.cancelDeadline = cluster.clock.scheduleObservation(this.startMs + withinMs)
-      if (stableUntilMs > cluster.now && stableUntilMs < Infinity) cluster.clock.scheduleObservation(stableUntilMs)
+      if (stableUntilMs > cluster.system.now && stableUntilMs < Infinity)
+        cluster.clock.scheduleObservation(stableUntilMs)
     }
     const deadlineMs = this.startMs + withinMs
-    if (cluster.now < this.nextPollMs) return false
+    if (cluster.system.now < this.nextPollMs) return false
     // A condition that may take time would hold up the one that is in mid-call, so it cuts in only for its last poll.
-    const isLastPoll = this.window === undefined && cluster.now >= deadlineMs
+    const isLastPoll = this.window === undefined && cluster.system.now >= deadlineMs
     const mustWaitForOther = isNested && !this.isInstant && !isLastPoll
     if (mustWaitForOther) return false
     this.updateStabilityWindow(freshness, deadlineMs)
@@ -151,7 +152,7 @@ export class EventuallyCondition {
     if (this.startMs === undefined) return false
     if (this.advancesTime) this.schedulePoll(this.startMs, this.window === undefined ? deadlineMs : stableUntilMs)
     if (this.window === undefined) {
-      if (cluster.now < deadlineMs) return true
+      if (cluster.system.now < deadlineMs) return true
       const subject = `"${this.definition.name}" cannot be judged`
       cluster.reader.mirror?.requireEveryWrite(subject, this.startMs, this.condition.mirroredResources)
       throw this.readsStaleStatus(freshness)
@@ -172,9 +173,9 @@ export class EventuallyCondition {
     const { wait, stableUntilMs = Infinity } = this.definition
     if (this.window === undefined || this.startMs === undefined) return false
     // Another condition may have taken time since this one was polled.
-    const isResultOutdated = this.advancesTime && cluster.now > this.timer.endMs + POLL_ALLOWANCE_MS
+    const isResultOutdated = this.advancesTime && cluster.system.now > this.timer.endMs + POLL_ALLOWANCE_MS
     if (isResultOutdated) return false
-    if (wait.stableForMs === 0 || cluster.now >= stableUntilMs) return true
+    if (wait.stableForMs === 0 || cluster.system.now >= stableUntilMs) return true
     const isFaultStillToCome = listScheduledFaults(cluster.system).some(isScheduledByScript)
     if (isFaultStillToCome || !this.window.hasEnded(freshness)) return false
     return this.isStatusUpToDate(freshness, this.startMs)
@@ -267,7 +268,7 @@ export class EventuallyCondition {
     for (const fault of faults) {
       if (fault.startedAtMs === undefined || this.startedFaults.has(fault.id)) continue
       this.startedFaults.add(fault.id)
-      if (isActiveGeneratedFault(fault, this.run.cluster.now))
+      if (isActiveGeneratedFault(fault, this.run.cluster.system.now))
         this.run.cluster.clock.scheduleObservation(fault.endsAtMs as number)
       // The test's author chose the timeout knowing the scripted faults, so those do not extend the initial timeout.
       const isScheduledInScript = fault.owner === 'script' && fault.startsAtMs !== undefined
@@ -300,7 +301,7 @@ export class EventuallyCondition {
     let hasBeenTrue = false
     this.condition.evaluate(cluster, this.run.names, (result) => {
       const holds = result === true && !this.readsStaleStatus(freshness)
-      const isInTime = !this.timer.isLate(deadlineMs) && (this.advancesTime || cluster.now <= deadlineMs)
+      const isInTime = !this.timer.isLate(deadlineMs) && (this.advancesTime || cluster.system.now <= deadlineMs)
       const { readyWorkloads } = this.condition
       const restarted = holds && this.window ? this.findRelevantRestart(readyWorkloads) : undefined
       this.readyWorkloads = readyWorkloads
@@ -313,10 +314,20 @@ export class EventuallyCondition {
       if (holds && isInTime) this.window ??= new StabilityWindow(cluster, stableForMs)
       this.hasBeenInTime ||= holds && isInTime
       hasBeenTrue ||= holds
-      if (holds) this.condition.acceptEvaluation()
+      if (!holds) return
+      this.condition.acceptEvaluation({ needsEmptyEvery: this.needsEmptyEvery(), isMomentary: stableForMs === 0 })
     })
     // With `stableFor: 0`, a false result has kept the window above, because one true state among these is enough.
     if (!hasBeenTrue) this.window = undefined
+  }
+
+  /** Whether the last evaluation was true only because of `every` on an empty list. Under a negation, it is not. */
+  private needsEmptyEvery(): boolean {
+    if (this.condition.emptyEvery === undefined) return false
+    if (this.advancesTime) return true
+    const observer = new ConditionObserver(this.run, this.definition)
+    observer.reads.failsEmptyEvery = true
+    return observer.observe() !== true
   }
 
   /**
@@ -339,7 +350,8 @@ export class EventuallyCondition {
    */
   private isStatusUpToDate(freshness: StatusFreshness, startMs: number): boolean {
     const { condition } = this
-    const { clock, now } = this.run.cluster
+    const { clock } = this.run.cluster
+    const { now } = this.run.cluster.system
     if (!condition.readsObjects) return true
     if (isFullWindow(this.definition.wait.stableForMs) && condition.findStaleness(freshness))
       throw this.createStaleStatusError(freshness)

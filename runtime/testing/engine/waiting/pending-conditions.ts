@@ -125,7 +125,7 @@ export class PendingConditions {
    */
   private updateAll(): void {
     this.runUpdate((freshness, isNested) => {
-      freshness.update(this.cluster.now)
+      freshness.update(this.cluster.system.now)
       for (const conjunction of this.conjunctions) this.updateConjunction(conjunction, freshness, isNested)
     })
   }

@@ -24,7 +24,7 @@ export class StabilityWindow {
   private nextCheck: { readonly atMs: number; readonly withdraw: () => void } | undefined
 
   constructor(cluster: Cluster, stableForMs: number | undefined) {
-    this.sinceMs = cluster.now
+    this.sinceMs = cluster.system.now
     this.measuredAtMs = this.sinceMs
     this.sinceRevision = cluster.reader.revision
     this.cluster = cluster
@@ -34,7 +34,8 @@ export class StabilityWindow {
   /** Whether the window has ended. If not, this schedules an observation for the time at which to ask again. */
   hasEnded({ nodeLossPendingUntilMs }: StatusFreshness): boolean {
     const { sinceMs, stableForMs } = this
-    const { now, clock } = this.cluster
+    const { clock } = this.cluster
+    const { now } = this.cluster.system
     if (stableForMs === undefined && this.isMeasurementDue()) {
       this.measuredAtMs = now
       this.defaultMs = computeDefaultWindowMs(this.cluster)
@@ -52,7 +53,7 @@ export class StabilityWindow {
    * lines that tell the user why this window had not.
    */
   describeExtension(): string[] | undefined {
-    const trueForMs = this.cluster.now - this.sinceMs
+    const trueForMs = this.cluster.system.now - this.sinceMs
     if (trueForMs <= MIN_WINDOW_MS || trueForMs >= this.defaultMs) return undefined
     return [
       `The condition stayed true for ${formatElapsedTime(trueForMs)}, but had to stay true for ${formatElapsedTime(this.defaultMs)}.`,
@@ -65,7 +66,8 @@ export class StabilityWindow {
    * are estimates: if the pods need five minutes, the clock can skip towards that time without a stop after the first.
    */
   private isMeasurementDue(): boolean {
-    const { now, clock } = this.cluster
+    const { clock } = this.cluster
+    const { now } = this.cluster.system
     const firstMinuteEndMs = this.sinceMs + MIN_WINDOW_MS
     if (this.measuredAtMs >= firstMinuteEndMs) return false
     // A peer, such as an external operator, runs in real time. No time is skipped then, so estimates are useless.

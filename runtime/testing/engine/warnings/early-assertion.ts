@@ -23,7 +23,8 @@ import type { ObjectRead, TrafficCounter } from '#runtime/cluster-state/queries/
 import { withoutConsoleOutput } from '../diagnostics/silence.ts'
 import { canLookAhead } from '../look-ahead/look-ahead.ts'
 import type { RunContext } from '../run-context.ts'
-import { readAgain, type ScriptRead, type StateBeforeAction } from '../script/script-reads.ts'
+import { readAgain } from '../script/read-again.ts'
+import type { ScriptRead, StateBeforeAction } from '../script/script-reads.ts'
 import { awaitDecision } from '../waiting/pending-conditions.ts'
 import { StabilityWindow } from '../waiting/stability-window.ts'
 

@@ -52,7 +52,7 @@ class LateCrashMonitor {
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
-    this.startMs = cluster.now
+    this.startMs = cluster.system.now
     this.observedChanges = cluster.reader.changeCount
     for (const { id: workloadId, pods } of listWorkloads(cluster)) {
       // A test that has seen one replica crash expects the same of the others.
@@ -78,7 +78,8 @@ class LateCrashMonitor {
 
   /** Returns a warning if a watched container of the pod has newly crashed, and no fault or command explains that. */
   private findCrash(pod: Pod): WarningInput | undefined {
-    const { reader, now } = this.cluster
+    const { reader } = this.cluster
+    const { now } = this.cluster.system
     const { uid, deletionTimestamp } = pod.metadata
     const watched = this.pods.get(uid)
     if (watched === undefined || deletionTimestamp !== undefined) return undefined
@@ -136,7 +137,8 @@ function listCrashedContainers({ system }: Cluster, pod: Pod): string[] {
  * has held. The first restarts of such a loop are too quick to show in the workload's status.
  */
 export function listLivenessKills({ cluster }: RunContext, eventually: EventuallyCondition): WarningInput[] {
-  const { reader, real, now } = cluster
+  const { reader, real } = cluster
+  const { now } = cluster.system
   const { trueSinceRevision = Infinity } = eventually
   // On a real cluster, reading the Events would take time.
   if (real !== undefined || reader.revision <= trueSinceRevision) return []

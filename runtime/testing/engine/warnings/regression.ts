@@ -7,6 +7,9 @@
  * This monitor takes over from there. It also runs during the look-ahead, in which simulated time goes on after the
  * test function has returned, to find late failures.
  *
+ * A condition may assign a variable of the test, so the monitor calls it only after the test function has returned, and
+ * does so even if the warning is turned off. Until then, it only notes when objects were written.
+ *
  * `RunConditions` creates a monitor for each `eventually`, and discards it at the test's next command or fault, which
  * may rightly undo the condition.
  */
@@ -23,11 +26,20 @@ import type { RunContext } from '../run-context.ts'
 import type { WarningInput } from '../verdict.ts'
 import type { EventuallyCondition } from '../waiting/eventually.ts'
 
+/** The writes between two calls of `update`. */
+interface WriteBatch {
+  readonly atMs: number
+  readonly afterRevision: number
+  readonly revision: number
+  readonly writes: readonly MvccKeyChange[]
+}
+
 export class RegressionMonitor {
   readonly eventually: EventuallyCondition
   private readonly cluster: Cluster
   private readonly observer: ConditionObserver
-  private readonly isWarningOn: boolean
+  /** The writes from the end of the stability window until the test function returns. Undefined afterwards. */
+  private uncheckedWrites: WriteBatch[] | undefined = []
   /** etcd's revision at the previous `update`. */
   private revision: number
   /** Describes the writes after which the condition turned false. Undefined while the condition holds. */
@@ -40,7 +52,24 @@ export class RegressionMonitor {
     this.eventually = eventually
     this.observer = new ConditionObserver(run, { name: eventually.condition.name, predicate })
     this.revision = run.cluster.revision
-    this.isWarningOn = run.isWarningOn(`regression:${eventually.condition.name}`)
+  }
+
+  /**
+   * Call this when the test function has returned. If the condition is false, this finds the cause by evaluating the
+   * condition on the earlier revisions.
+   */
+  start(): void {
+    const { cluster, observer, uncheckedWrites: batches = [] } = this
+    this.uncheckedWrites = undefined
+    const [first] = batches
+    if (first === undefined || observer.observe() !== false) return
+    let lastTrueRevision: number | undefined
+    cluster.reader.readEachRevisionAfter(first.afterRevision - 1, () => {
+      if (observer.observe() === true) lastTrueRevision = cluster.reader.readRevision
+    })
+    // No revision makes the condition true if it depends on more than objects, or if etcd has been compacted.
+    const batch = batches.find(({ revision }) => revision > (lastTrueRevision ?? Infinity))
+    this.cause = batch === undefined ? 'since before the test function returned' : describeBatch(batch)
   }
 
   /**
@@ -59,9 +88,11 @@ export class RegressionMonitor {
     // This list leaves out Leases and Events, which are written all the time.
     const writes = cluster.reader.listChangesAfter(revision)
     if (writes.length === 0) return
+    const batch = { atMs: cluster.clock.now, afterRevision: revision, revision: this.revision, writes }
+    if (this.uncheckedWrites !== undefined) return void this.uncheckedWrites.push(batch)
     // The result is undefined if it cannot be known, as when the condition lacks data. That counts as no regression.
     if (this.observer.observe() !== false) this.cause = undefined
-    else this.cause ??= `since ${formatSimulatedTime(cluster.now)}, when ${writes.map(describeWrite).join(', ')}`
+    else this.cause ??= describeBatch(batch)
     if (isLookingAhead) this.lateCause ??= this.cause
   }
 
@@ -82,9 +113,12 @@ export class RegressionMonitor {
 
   /** A condition that advances time, as by calling `request`, is not watched: a warning must not change the run. */
   private get isWatching(): boolean {
-    return this.isWarningOn && !this.eventually.advancesTime
+    return !this.eventually.advancesTime
   }
 }
+
+const describeBatch = ({ atMs, writes }: WriteBatch): string =>
+  `since ${formatSimulatedTime(atMs)}, when ${writes.map(describeWrite).join(', ')}`
 
 /** Describes a change in etcd, as in `Pod/default/web-0 was deleted`. */
 function describeWrite({ kv, prev }: MvccKeyChange): string {

@@ -17,6 +17,7 @@ import type { LoadChange } from '#runtime/faults/observers'
 import type { Reads } from '../coverage/reads.ts'
 import { listTrafficGenerators } from '../coverage/traffic.ts'
 import type { RunContext } from '../run-context.ts'
+import type { Baseline } from '../script/baselines.ts'
 import type { WarningInput } from '../verdict.ts'
 import type { EventuallyCondition } from '../waiting/eventually.ts'
 
@@ -30,6 +31,8 @@ const CALL_NAMES: Record<DelayedCall, string> = {
 }
 
 const INTENDED_DELAY_ADVICE = "state its length, such as { stableFor: '1m' }, in the eventually() call"
+const OUTDATED_BASELINE_FIX =
+  "let the wait pass before you read the value, as with run('1m'), or add { stableFor: 0 } to the eventually() call."
 const EXHAUSTED_TRAFFIC_ADVICE = 'start the traffic after the eventually() call, or omit its `requests` option'
 
 /** Numbers of pods, by an adjective such as `ready`. */
@@ -113,6 +116,7 @@ export class WindowDelay {
   private readonly run: RunContext
   private readonly call: DelayedCall
   private readonly startMs: number
+  private readonly baselines: readonly Baseline[]
   /** The open conditions, each with the beginning of its window. */
   private readonly windowStarts: ReadonlyMap<EventuallyCondition, number | undefined>
   /** The key is `Kind/namespace/name`. */
@@ -120,10 +124,11 @@ export class WindowDelay {
   private readonly traffic = new Map<Address, Pick<TrafficContext, 'sent' | 'failed'>>()
 
   constructor(run: RunContext, call: DelayedCall, { awaited, pending, waits }: RecentWaits) {
-    const { system, now } = run.cluster
+    const { system } = run.cluster
     this.run = run
     this.call = call
-    this.startMs = now
+    this.startMs = system.now
+    this.baselines = run.scriptReads?.baselines.list() ?? []
     this.windowStarts = new Map(pending.map((eventually) => [eventually, eventually.trueSinceMs]))
     for (const reads of waits) this.watch(listReadWorkloads(reads))
     for (const eventually of awaited) {
@@ -137,14 +142,34 @@ export class WindowDelay {
   }
 
   /**
-   * Lists the warnings, once the windows have ended.
+   * Reports the warnings, once the windows have ended.
    *
    * @param lastHeld The condition whose window has ended last, and so has set the length of the delay.
    */
-  listWarnings(lastHeld: EventuallyCondition | undefined): WarningInput[] {
+  report(lastHeld: EventuallyCondition | undefined): void {
     const isUnexpected = this.isUnexpected(lastHeld)
     const changedWorkload = isUnexpected && lastHeld ? this.findChangedWorkload(lastHeld) : undefined
-    return [...(changedWorkload ? [changedWorkload] : []), ...this.listTrafficWarnings(isUnexpected)]
+    if (changedWorkload !== undefined) this.run.warn(changedWorkload)
+    for (const warning of this.listTrafficWarnings(isUnexpected)) this.run.warn(warning)
+    if (lastHeld !== undefined) this.reportOutdatedBaselines(lastHeld)
+  }
+
+  /** Reports each number that the script had just read, and that has changed during the delay. */
+  private reportOutdatedBaselines({ condition: { name } }: EventuallyCondition): void {
+    for (const baseline of this.baselines) {
+      const { label, value } = baseline
+      const property = `${label} after ${name}`
+      this.run.diagnostics.noteCheck(property)
+      const present = baseline.read()
+      if (present === value) continue
+      const change = `${label}, which the test had just read, went from ${value} to ${present}. A later comparison with that value includes the wait`
+      this.run.scriptReads?.baselines.reportOutdated(baseline, {
+        id: `timing-gap:${name}`,
+        property,
+        ...this.describeDelay(change, INTENDED_DELAY_ADVICE),
+        fix: OUTDATED_BASELINE_FIX,
+      })
+    }
   }
 
   /** Remembers how far each of the workloads has come now, unless it has ended. */
@@ -225,7 +250,7 @@ export class WindowDelay {
    * Returns a warning's texts: which call was delayed by which windows, the `change` that it missed, and what to do.
    */
   private describeDelay(change: string, advice: string): Pick<WarningInput, 'message' | 'why' | 'fix'> {
-    const { now } = this.run.cluster
+    const { now } = this.run.cluster.system
     const calls = [...this.windowStarts.keys()].map(({ condition }) => `eventually("${condition.name}")`)
     const target = calls.length === 1 ? 'that call' : 'each of those calls'
     return {

@@ -36,7 +36,7 @@ export class PathAssertions {
     this.run.diagnostics.countCheck('assertions')
     const earlier = new Set(this.reads.list())
     const result = yield assertion()
-    this.reads.lists.onModelAssertion()
+    this.reads.marks.onModelAssertion()
     if (!mayBeEarly) return result
     for (const read of this.reads.list()) if (!earlier.has(read)) this.assertedReads.add(read)
     return result

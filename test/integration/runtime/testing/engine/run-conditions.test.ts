@@ -290,7 +290,7 @@ describe('eventually', () => {
       s.faults.stop('kube-controller-manager/cp-1')
       s.run('1s')
       s.faults.start('kube-controller-manager/cp-1')
-      s.eventually('web recovers', isAvailable, { within: '1s' })
+      s.eventually('web recovers', isAvailable, { within: '30s' })
     })
     expect(status).toBe('failed')
     expect(getSeconds({ now: failures[0]?.atMs ?? 0 })).toBeGreaterThan(62)

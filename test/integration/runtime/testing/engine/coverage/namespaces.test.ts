@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest'
+import type { ClusterPredicate } from '#runtime/testing/engine/evaluation/condition'
 import { formatDiagnostics } from '#runtime/testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
+import { listFindings, runOnFork } from '../findings.ts'
 import { configMap, deployed } from '../fixtures.ts'
 
 const base = deployed.fork()
@@ -69,8 +71,10 @@ describe('an assertion about an empty list', () => {
         expect(t.kubectl('get pods')).not.toContain('Pending')
       },
     ],
-  ])('from %s is warned of the wrong namespace', (_, body) => {
-    expect(report(body)).toMatch(/An assertion .*shop has never had a Pod, but default has. \[wrong-namespace\]/)
+  ])('from %s is void in the wrong namespace', (_, body) => {
+    expect(report(body)).toMatch(
+      /^INCONCLUSIVE {2}An assertion .*shop has never had a Pod, but default has.*\n {2}Fix: /,
+    )
   })
 
   test.each<[string, ScenarioBody]>([
@@ -92,6 +96,74 @@ describe('an assertion about an empty list', () => {
       },
     ],
   ])('is quiet if %s', (_, body) => expect(report(body)).toBe(''))
+})
+
+const VOID = ['inconclusive: wrong-namespace']
+const WARNED = ['warning: wrong-namespace']
+const find = (body: ScenarioBody): string[] => listFindings(runOnFork(base, body))
+
+describe('a check of the pods in a namespace that never had any', () => {
+  const areAllUp: ClusterPredicate = (c) => c.pods(shop).every(isUp)
+  const restrict: ScenarioBody = (t) => t.kubectl('label namespace shop pod-security.kubernetes.io/enforce=restricted')
+  const runPod: ScenarioBody = (t) => t.kubectl.attempt('run api --image=nginx -n shop')
+  const deploy: ScenarioBody = (t) => [t.kubectl('create deployment api --image=nginx -n shop'), t.run('1s')]
+
+  test.each<[string, ScenarioBody, string[]]>([
+    ['nothing has tried to create one', () => undefined, VOID],
+    ['only another kind was created there', (t) => t.apply(configMap('a'), shop), VOID],
+    ['Pod Security has refused a pod', (t) => [restrict(t), runPod(t)], WARNED],
+    ['Pod Security refuses a workload', (t) => [restrict(t), deploy(t)], ['warning: kubectl', ...WARNED]],
+    [
+      'a quota has refused a pod',
+      (t) => [t.kubectl('create quota q --hard=pods=0 -n shop'), t.run('1s'), runPod(t)],
+      WARNED,
+    ],
+    ['a workload has no replicas', (t) => t.kubectl('create deploy api --image=nginx --replicas=0 -n shop'), WARNED],
+    [
+      'the test has found them elsewhere',
+      (t) => t.runUntil((c) => c.pods({ namespace: 'default' }).some(isUp)),
+      WARNED,
+    ],
+  ])('if %s', (_, prepare, findings) => {
+    expect(find((t) => [prepare(t), t.always('x', areAllUp)])).toEqual(findings)
+  })
+
+  test('is not void as an assertion if a pod was refused', () => {
+    expect(find((t) => [restrict(t), runPod(t), t.assert(areAllUp(t.cluster))])).toEqual(WARNED)
+  })
+
+  test.each<[string, ClusterPredicate, string[]]>([
+    ['measures the list', (c) => c.pods(shop).length === 0, WARNED],
+    ['uses exists', (c) => !c.exists('pods', shop), []],
+    ['has a selector', (c) => c.pods({ ...shop, fieldSelector: 'status.phase=Failed' }).length === 0, VOID],
+  ])('if it %s', (_, condition, findings) => expect(find((t) => t.always('x', condition))).toEqual(findings))
+
+  test('is only a warning if the list is printed, and the assertion is about something else', () => {
+    expect(find((t) => [t.kubectl('get pods -n shop -l app=web'), t.assert(t.deployment('web').available)])).toEqual(
+      WARNED,
+    )
+  })
+})
+
+describe('the output of kubectl get', () => {
+  const assertEmpty =
+    (line: string): ScenarioBody =>
+    (t) =>
+      t.assert(!t.kubectl(line).includes('Pending'))
+
+  test.each<[string, ScenarioBody, string[]]>([
+    ['never existed', assertEmpty('get pods -n shpo'), VOID],
+    ['never existed, with a selector', assertEmpty('get pods -n shpo -l app=web'), VOID],
+    ['never existed, with several kinds', assertEmpty('get all -n shpo'), VOID],
+    [
+      'never existed, in a condition',
+      (t) => t.eventually('x', (c) => c.kubectl('get pods -n shpo -o name') === ''),
+      VOID,
+    ],
+    ['is created later', (t) => [assertEmpty('get pods -n new')(t), t.kubectl('create ns new'), t.assert(true)], []],
+    ['was deleted', (t) => [t.kubectl('delete namespace shop'), assertEmpty('get pods -n shop')(t)], []],
+    ['never existed, without an assertion', (t) => [t.assert(true), t.kubectl('get pods -n shpo')], []],
+  ])('for a namespace that %s', (_, body, findings) => expect(find(body)).toEqual(findings))
 })
 
 describe('a namespace in place of a name, after a short kind', () => {

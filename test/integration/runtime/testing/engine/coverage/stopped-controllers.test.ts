@@ -123,7 +123,7 @@ describe.each<[string, string, string, Check]>([
 
   test('is stale once it is wrong', () => {
     const problem = `${controller} is not running, so the status is stale`
-    expect(report(controller, command, asserting)).toMatch(new RegExp(`An assertion .*${problem}.*\\[stale-status]`))
+    expect(report(controller, command, asserting)).toMatch(new RegExp(`^INCONCLUSIVE  An assertion .*${problem}`))
     expect(report(controller, command, waiting)).toContain(`eventually: x (${problem}`)
   })
 })
@@ -143,14 +143,16 @@ test('an accurate status is trusted however long its controller is stopped', () 
   expect(report('replicaset-controller', undefined, check)).toBe('')
 })
 
-test('an always is warned of an outage that it has missed, although the controller has started again', () => {
+test('an always is void after an outage that it has missed, although the controller has started again', () => {
   const check: ScenarioBody = (t) => {
     t.always('x', isAvailable)
     t.kubectl('uncordon node-1')
     t.run('20s')
     t.faults.start('deployment-controller')
   }
-  expect(report('deployment-controller', remove('web'), check)).toContain('[stale-status:x]')
+  expect(report('deployment-controller', remove('web'), check)).toContain(
+    'INCONCLUSIVE  The `always` condition "x" read a status',
+  )
 })
 
 test('an eventually waits until the status is accurate again', () => {
@@ -179,10 +181,10 @@ test.each<[string, string, ScenarioBody]>([
   expect(report(controller, remove('web'), check)).toBe('')
 })
 
-test('a runUntil is warned if it ends only because of a stale status', () => {
+test('a runUntil is void if it ends only because of a stale status', () => {
   const waiting = (check: Check, command?: string) => report('replicaset-controller', command, (t) => t.runUntil(check))
   expect(waiting(isAvailable, remove('web'))).toMatch(
-    /The `runUntil` condition .* is true, but would be false.*\[stale-status:/s,
+    /^INCONCLUSIVE {2}The `runUntil` condition .* is true, but would be false/,
   )
   expect(waiting(isAvailable)).toBe('')
   expect(waiting(isFrozen, remove('web'))).toBe('')
@@ -193,7 +195,9 @@ test.each<[string, Check]>([
   ['before', (c) => c.statefulSet('db').pods.length === 1 && isAvailable(c)],
   ['after', (c) => isAvailable(c) && c.statefulSet('db').pods.length === 1],
 ])('the pods of another workload, read %s a stale status, do not excuse it', (_, check) => {
-  expect(report('replicaset-controller', remove('web'), (t) => t.assert(check(t.cluster)))).toContain('[stale-status]')
+  expect(report('replicaset-controller', remove('web'), (t) => t.assert(check(t.cluster)))).toContain(
+    'INCONCLUSIVE  An assertion read a status',
+  )
   expect(report('replicaset-controller', remove('web'), (t) => t.eventually('x', check))).toContain('status is stale')
 })
 
@@ -249,10 +253,11 @@ describe('an always that is evaluated many times between two writes', () => {
     report('replicaset-controller', remove('web'), check)
     expect(examined.length).toBeGreaterThan(1)
     expect(evaluated.length).toBeGreaterThan(2 * examined.length)
-    expect(examined).toEqual([...new Set(evaluated)])
+    // The end of the condition examines the last revision again.
+    expect(examined).toEqual([...new Set(evaluated), evaluated.at(-1)])
   })
 
-  test('is warned of a status that becomes stale after earlier examinations, and is accurate again at the end', () => {
+  test('is void after a status that becomes stale after earlier examinations, and is accurate again at the end', () => {
     const check: ScenarioBody = (t) => {
       t.always('x', busy(isAvailable))
       t.run('5s')
@@ -261,7 +266,9 @@ describe('an always that is evaluated many times between two writes', () => {
       t.run('10s')
       t.assert(t.deployment('web').activePods[0]?.ready)
     }
-    expect(report('deployment-controller', undefined, check)).toContain('[stale-status:x]')
+    expect(report('deployment-controller', undefined, check)).toContain(
+      'INCONCLUSIVE  The `always` condition "x" read a status',
+    )
   })
 })
 

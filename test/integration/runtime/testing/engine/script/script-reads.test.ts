@@ -270,7 +270,7 @@ describe('always', () => {
   })
 
   test.each<[string, string, Body, RegExp]>([
-    ['another namespace has the kind', 'pods', () => {}, /^WARN .*shop has never had a Pod, but default has/],
+    ['another namespace has the kind', 'pods', () => {}, /^INCONCLUSIVE .*shop has never had a Pod, but default has/],
     ['no namespace has it', 'jobs', () => {}, /^$/],
     ['only the cluster has it', 'leases', () => {}, /^$/],
     [

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { runTest } from '#runtime/testing/engine/run'
 import { judge } from '#runtime/testing/engine/verdict'
+import type { ScenarioBody } from '#runtime/testing/scenario/scenario'
+import { listFindings, runOnFork } from '../findings.ts'
 import { deployed } from '../fixtures.ts'
 
 const labelled = deployed.fork()
@@ -27,7 +29,7 @@ test.each([
   ['set env', 'deployment A=b -l app=wbe'],
   ['taint', 'nodes a=b:NoSchedule -l pool=none'],
   ['cordon', '-l pool=none'],
-])('%s %s selects nothing, and gets a warning', (verb, rest) => {
+])('%s %s selects nothing, and gets a warning if no check follows', (verb, rest) => {
   expect(judge([runLines(`${verb} ${rest}`)])).toMatchObject({
     status: 'passed',
     warnings: [{ id: `kubectl:${verb}`, message: expect.stringContaining(`${rest}" selected no object`) }],
@@ -52,3 +54,38 @@ test('a command needs to select something only once, in any run', () => {
   expect(judge([runLines(line, line)]).warnings).toEqual([])
   expect(judge([runLines('delete deployment web', line), runLines(line)]).warnings).toEqual([])
 })
+
+const VOID = ['inconclusive: kubectl']
+const WARNED = ['warning: kubectl']
+const check: ScenarioBody = (t) => t.assert(t.exists('deployment/web'))
+const find = (body: ScenarioBody): string[] => listFindings(runOnFork(labelled, body))
+
+test.each([
+  ['delete pods -l app=wbe', VOID],
+  ['delete pods --all -n kube-public', VOID],
+  ['delete pods --field-selector status.phase=Unknown', VOID],
+  ['rollout restart deployment -l app=wbe', VOID],
+  ['rollout restart statefulset', VOID],
+  ['drain -l pool=none', VOID],
+  ['delete pods -l app=wbe --dry-run=server', WARNED],
+  ['delete pods --field-selector status.phase=Failed', WARNED],
+  ['delete jobs --all', WARNED],
+  ['rollout status deployment -l app=wbe', WARNED],
+  ['delete pods -l app=wbe --ignore-not-found', []],
+])('a check after %s', (line, findings) => {
+  expect(find((t) => [t.kubectl(line), check(t)])).toEqual(findings)
+})
+
+test.each<[string, ScenarioBody, string[]]>([
+  [
+    'an active always',
+    (t) => [t.always('x', (c) => c.exists('deployment/web')), t.kubectl('delete pods -l app=wbe')],
+    VOID,
+  ],
+  ['a cleanup after the last check', (t) => [check(t), t.kubectl('delete pods -l app=temporary')], WARNED],
+  [
+    'a deletion of pods that are gone already',
+    (t) => [t.kubectl.scale('deployment/web', 0), t.run('5s'), t.kubectl('delete pods -l app=web'), check(t)],
+    WARNED,
+  ],
+])('an empty selection with %s', (_, body, findings) => expect(find(body)).toEqual(findings))
