@@ -186,6 +186,7 @@ function judgeCheck(
   const verdict = judge(
     results.map(({ result }) => result),
     {
+      isBuiltIn: true,
       failures: groupByCause(failing).map(([first]) => toFailure(first)),
       ...(wasDeployed && remarks),
       ...(!complete && { inconclusive: [createCoverageGap('complete', 'the check was interrupted')], warnings: [] }),
@@ -321,7 +322,11 @@ function listUntestedPorts(results: readonly RunOutcome[]): Diagnostic[] {
 export function judgeFinding(run: RunOutcome, key: string | undefined): Verdict {
   const violations = run.violations.filter((violation) => getCauseKey(violation) === key)
   const failures = violations.map((violation) => toFailure({ run, violation }))
-  return judge([run.result], { failures, inconclusive: listSkippedObjects(run).map(toUntestedDiagnostic) })
+  return judge([run.result], {
+    isBuiltIn: true,
+    failures,
+    inconclusive: listSkippedObjects(run).map(toUntestedDiagnostic),
+  })
 }
 
 const hasTestedAnything = ({ workloads, violations, untested }: RunOutcome): boolean =>

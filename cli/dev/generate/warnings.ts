@@ -6,18 +6,27 @@ import { replaceSection } from './section.ts'
 
 export const WARNINGS_PAGE = 'docs/reference/warnings.md'
 
-function renderWarning([id, { meaning, cure, subject }]: readonly [string, WarningDefinition]): string[] {
-  const subjectLine =
-    subject === undefined
-      ? []
-      : [`To set the level of this warning for one case only, write \`${id}:\` followed by ${subject}.`]
-  return [`### \`${id}\``, meaning, `**Fix:** ${cure}`, ...subjectLine]
+type Entry = readonly [id: string, WarningDefinition]
+
+function renderWarning([id, { meaning, cure, voidIf }]: Entry): string[] {
+  const paragraphs = [`### \`${id}\``, meaning, `**Fix:** ${cure}`]
+  if (voidIf === undefined) return paragraphs
+  return [...paragraphs, voidIf === 'always' ? '**Inconclusive:** always.' : `**Inconclusive** if ${voidIf}.`]
+}
+
+function renderSubjects(entries: readonly Entry[]): string[] {
+  const withSubject = entries.filter(([, { subject }]) => subject !== undefined)
+  const rows = groupBy(withSubject, ([, { subject }]) => subject).map(
+    (group) => `| ${group.map(([id]) => `\`${id}\``).join(', ')} | ${group[0][1].subject} |`,
+  )
+  return ['## The second part of an ID', ['| ID | After the colon comes |', '|---|---|', ...rows].join('\n')]
 }
 
 /** Returns the page with a current list of IDs. The text before that list is written by hand. */
 export function renderWarningsReference(): string {
-  const groups = groupBy(Object.entries<WarningDefinition>(WARNINGS), ([, { group }]) => group)
-  const sections = groups.flatMap((entries) => [`## ${entries[0][1].group}`, ...entries.flatMap(renderWarning)])
-  const page = readFileSync(WARNINGS_PAGE, 'utf8')
-  return replaceSection(page, 'runtime/cluster/config/warnings.ts', `${sections.join('\n\n')}\n`)
+  const entries = Object.entries<WarningDefinition>(WARNINGS)
+  const groups = groupBy(entries, ([, { group }]) => group)
+  const sections = groups.flatMap((group) => [`## ${group[0][1].group}`, ...group.flatMap(renderWarning)])
+  const text = [...sections, ...renderSubjects(entries)].join('\n\n')
+  return replaceSection(readFileSync(WARNINGS_PAGE, 'utf8'), 'runtime/cluster/config/warnings.ts', `${text}\n`)
 }

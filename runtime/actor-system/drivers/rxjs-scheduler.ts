@@ -20,6 +20,7 @@ const REPEAT_DELAY_MS = 1
 export function createRxjsScheduler(system: ActorSystem): SchedulerLike {
   const { observerTimers, observers } = system
   function schedule<T>(work: (this: SchedulerAction<T>, state?: T) => void, firstDelayMs = 0, firstState?: T) {
+    observers.hasSubscriber = true
     let cancel: (() => void) | undefined
     const action: SchedulerAction<T> = Object.assign(new Subscription(() => cancel?.()), {
       schedule: (state?: T, delayMs = 0) => setTimer(state, delayMs > 0 ? delayMs : REPEAT_DELAY_MS),
@@ -79,6 +80,7 @@ export function runSubscriber<T>(system: ActorSystem, code: () => T): T {
     const { observers } = system
     const { isInSubscriber } = observers
     observers.isInSubscriber = true
+    observers.hasSubscriber = true
     try {
       return withSynchronousErrors(code)
     } finally {

@@ -82,6 +82,7 @@ export function locateInLeader(system: ActorSystem, address: Address): Address {
  * tree have handled what it sent.
  */
 export function followActor(system: ActorSystem, locate: () => Address, follower: ActorFollower): Subscription {
+  system.observers.hasSubscriber = true
   const address = locate()
   const [role, _host, ...path] = address.split('/')
   const prefix = `${role}/`

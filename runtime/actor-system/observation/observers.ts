@@ -57,6 +57,8 @@ export class Observers {
   isNotifying = false
   /** Whether a user's subscriber is running, which it also does while it subscribes. */
   isInSubscriber = false
+  /** Whether a user has ever subscribed, or has set a timer of RxJS. */
+  hasSubscriber = false
   private isAfterStepDue = false
 
   /**

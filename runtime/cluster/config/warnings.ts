@@ -38,6 +38,8 @@ export const WARNINGS = {
     meaning:
       'A condition read nothing from the cluster, and its result never changed. It probably uses an object, a list or a snapshot that was fetched before the condition ran. Such values do not update, so the condition misses every change.',
     cure: "Query the cluster inside the condition, as in `(c) => c.deployment('web').available`.",
+    voidIf:
+      "nothing could have changed the result: the test has no subscriber, timer, controller, spawned machine or other callback, and it stores nothing that it reads while the condition applies. A model's state may say with `() => true` that it has nothing to check",
     subject: CONDITION,
   },
   'stopped-actor': {
@@ -45,6 +47,8 @@ export const WARNINGS = {
     meaning:
       'A condition read an actor, such as a kubelet, that was not running. A stopped actor matches no state, so a condition such as "the actor is not in the state `failed`" is true for that reason alone.',
     cure: 'Look the actor up inside the condition with `c.actor(…)`, so that you get the new actor after a restart. If the actor may rightly be stopped, check the `status` of its snapshot.',
+    voidIf:
+      'the actor was not running from a command or fault on, and the test has no other check after that command or fault',
     subject: CONDITION,
   },
   'unseen-state': {
@@ -52,6 +56,7 @@ export const WARNINGS = {
     meaning:
       'An `always` condition asked whether an actor is in a certain state. The actor entered and left that state while it handled a single event, so no snapshot shows the state, and the condition could not notice it.',
     cure: 'Count how often the state was entered, with `cluster.actor(name).countEntries(state)`.',
+    voidIf: 'always',
     subject: CONDITION,
   },
   'wrong-namespace': {
@@ -77,6 +82,8 @@ export const WARNINGS = {
     meaning:
       'An `eventually` condition was true at once, because it counted requests from before your last command or fault. The totals of `traffic()` cover all requests since the traffic started, so the condition would pass even if every new request failed.',
     cure: "Read only the recent requests, as in `requests.last('30s').succeeded`.",
+    voidIf:
+      "the condition cannot be comparing with a baseline. It can be if the test function has read the traffic's counters, and has let time pass since its last command or fault",
     subject: CONDITION,
   },
   regression: {
@@ -106,6 +113,8 @@ export const WARNINGS = {
     meaning:
       'The last assertion of the test ran before the last command or fault had taken effect. An assertion checks one instant: it saw the old value, and that value changed soon afterwards.',
     cure: 'Use `eventually` to wait for the new value, or `always` to require that the old value stays.',
+    voidIf:
+      'no time passed between the command or fault and the assertion, and nothing that the assertion read had changed',
   },
   'unchecked-action': {
     group: 'Conditions',
@@ -131,6 +140,8 @@ export const WARNINGS = {
     meaning:
       'The test sent requests with `traffic()`, but could not have noticed that they fail. It never read their results, read only their latency, or read the results before any request had finished. A failed request does not fail a test by itself.',
     cure: 'Keep the result of `traffic()`, and check its `failed` count after time has passed, or in an `always` condition.',
+    voidIf:
+      'the test has no other check after the first command or fault during the traffic. Otherwise the traffic may be mere load',
     subject: 'the host of the URL',
   },
   'no-data': {
@@ -138,14 +149,15 @@ export const WARNINGS = {
     meaning:
       'An `always` condition that reads `requests.last(…)` is skipped while there are no recent requests. There were none from one of your commands or faults until the condition ended, so the condition did not check the effect of that change.',
     cure: 'Keep the traffic running. Or end the condition before that change, by calling `stop()` on the result of `always()`.',
+    voidIf: 'always',
     subject: CONDITION,
   },
   'timing-gap': {
     group: 'Conditions',
     meaning:
-      'A command, a fault, or the start or stop of traffic [ran later than you may expect](#an-action-comes-too-late). After an `eventually` condition becomes true, the simulator checks that it stays true, by default for at least a minute, and your next change waits for that check. A workload or the traffic changed during the wait, or a number that the test had just read, such as `cluster.now`. You also get this warning if traffic paused because the workload that sends it had no running pod.',
+      'A command, a fault, or the start or stop of traffic [ran later than you may expect](../concepts/waiting.md#your-next-change-waits-for-the-stability-window). After an `eventually` condition becomes true, the simulator checks that it stays true, by default for at least a minute, and your next change waits for that check. A workload or the traffic changed during the wait, or a number that the test had just read, such as `cluster.now`. Of a workload, only the numbers of ready and finished pods are compared, so a rollout that ends during the wait may go unnoticed. You also get this warning if traffic paused because the workload that sends it had no running pod.',
     voidIf:
-      'it read a counter of `traffic()` just before the wait, the counter changed during the wait, and a later check read that counter again',
+      'the test read a counter of `traffic()` just before the wait, the counter changed during the wait, and a later check read that counter again',
     cure: "If the wait is fine, state its length in the `eventually` call, such as `{ stableFor: '1m' }`. To act without waiting, pass `{ stableFor: 0 }`. If you have read a number, call `run('1m')` before you read it. If traffic paused, send it from a workload that keeps running.",
     subject: 'the name of the `eventually` condition or, for traffic, the host of the URL',
   },
@@ -154,6 +166,7 @@ export const WARNINGS = {
     meaning:
       'The only successful requests of a `traffic()` call were redirects, such as from HTTP to HTTPS. Redirects are not followed, so the requests never reached your pods, and would succeed even if your application were down.',
     cure: 'Send the traffic to the URL that the redirect leads to. To test the redirect itself, check the `status` that `request()` returns.',
+    voidIf: 'always',
     subject: 'the host of the URL',
   },
   'unchecked-guards': {
@@ -168,6 +181,8 @@ export const WARNINGS = {
     meaning:
       'An entry of the `images` option matched no container of any pod or pod template. The behaviour that the entry describes, such as a slow start or a crash, was never simulated.',
     cure: 'Correct the `image` or the `command` of the entry, or remove the entry.',
+    voidIf:
+      "no container has the entry's repository, but one has the same name in another registry or path, or the name with a typo. Other entries may be meant for tests that share the options",
     subject: 'the `image` of the entry',
   },
   'broken-reference': {
@@ -180,7 +195,7 @@ export const WARNINGS = {
   'missing-topology': {
     group: 'Setup',
     meaning:
-      'A topology spread constraint, or a required pod affinity or anti-affinity, has a `topologyKey` that no node ever had as a label. The default nodes have no zone and no region. Without the label, an anti-affinity keeps no pods apart, `ScheduleAnyway` spreads nothing, and an affinity or `DoNotSchedule` lets the pod run nowhere. So the verdict may differ on your real cluster. You also get this warning if several pods of a workload shared a ReadWriteOnce claim only because the default StorageClass put them on one node.',
+      'A topology spread constraint, or a required pod affinity or anti-affinity, has a `topologyKey` that no node ever had as a label. The default nodes have no zone and no region. Without the label, an anti-affinity keeps no pods apart, `ScheduleAnyway` spreads nothing, and an affinity or `DoNotSchedule` lets the pod run nowhere. So the verdict may differ on your real cluster. You also get this warning if several pods of a workload, such as the old and the new pod of a rolling update, shared a ReadWriteOnce claim only because the default StorageClass or `local-path` put them on one node. With the disk of a cloud, a pod on another node would fail with a Multi-Attach error.',
     cure: 'For a zone or a region, set the cluster option `zones`, or pass `--zones`. For another key, correct its spelling, or give the nodes that label with `labels` in the `nodePools` option. For a claim, set the cluster option `cloud` if your cluster has the disks of a cloud.',
     subject:
       'the key, such as `topology.kubernetes.io/zone`, or the claim, such as `PersistentVolumeClaim/default/data`',
@@ -195,7 +210,7 @@ export const WARNINGS = {
   'undeclared-dependency': {
     group: 'Setup',
     meaning:
-      'A container answered a request or completed a Job, although a host that its settings name, such as its database, was down or blocked. The simulator does not run images, so it assumed that the container calls nothing. You also get this warning for an entry of `dependsOn` that had no effect.',
+      'A container answered a request of your test or completed a Job, although a host that its settings name, such as its database, was down or blocked. The simulator does not run images, so it assumed that the container calls nothing. You also get this warning for an entry of `dependsOn` that had no effect.',
     cure: 'List what the container calls under `dependsOn` in the `images` option; the warning shows the entry to add. If the container needs no other server, write `dependsOn: []`.',
     subject: 'the workload, such as `Deployment/default/api`',
   },
@@ -232,12 +247,15 @@ export const WARNINGS = {
     meaning:
       'Some of your code failed every time that it ran, so the test ran without its work. This applies to a controller or a webhook function that always threw, a `fromClient` function or a `runKubectl` command that always failed, and a `fromWatch` actor whose list requests were all rejected.',
     cure: 'Correct the cause of the error that the warning shows.',
+    voidIf:
+      'the code is no webhook with `failurePolicy: Ignore`, and its errors cannot come from a fault of the test that rejects requests',
   },
   'unfired-fault': {
     group: 'Setup',
     meaning:
       'A fault that your test asked for never fired, for example because its target was already down, or because the test ended first. The test does not show what happens under that fault.',
     cure: 'Check the target of the fault, and let time pass beyond its `start`.',
+    voidIf: 'always',
   },
   kubectl: {
     group: 'Setup',
@@ -317,6 +335,7 @@ export const WARNINGS = {
     meaning:
       'The `setup` function of your model returned an object with a cluster in a field that is not named `cluster`. No simulated time passes in such a cluster, so it was neither waited for nor checked.',
     cure: 'Name the field `cluster`.',
+    voidIf: 'always',
   },
   'ignored-options': {
     group: 'Models',
@@ -438,7 +457,7 @@ export type WarningLevel = 'warn' | 'fail' | 'off'
 
 /**
  * What to do about each warning, by its ID. A specific ID such as `unseen-step:restart` takes precedence over
- * `unseen-step`, which takes precedence over `*`. The default is `'warn'`. See docs/reference/warnings.md.
+ * `unseen-step`, which takes precedence over `*`. Without a level, a warning is printed, and makes the test inconclusive if it proves that a check could not have failed. See docs/reference/warnings.md.
  *
  * @example
  * { '*': 'fail', 'unseen-step:restart': 'off' }

@@ -71,6 +71,8 @@ export class ClusterClock {
   peer: RealTimePeer | undefined
   /** The number of waits that would have failed on a timeout, and so count as checks. */
   checkedWaits = 0
+  /** The simulated time at which the last call of `run` with a duration was to end. */
+  lastRunEndMs = -Infinity
   /** Whether actors, observers or the peer are running, as opposed to the code that waits for them. */
   isStepping = false
   /** The last exception of an actor or an observer. */
@@ -128,6 +130,7 @@ export class ClusterClock {
   run(durationMs: number): void {
     assertMayAct()
     const endMs = this.presentMs + durationMs
+    if (durationMs > 0) this.lastRunEndMs = endMs
     const resumeReads = pauseScriptReads()
     const endWork = this.beginWait('', durationMs)
     try {

@@ -23,6 +23,7 @@ import { isObserving } from '#runtime/cluster/waits/default-limits'
 import { resolveWait, type StatusFreshness, type WaitOptions } from '#runtime/cluster/waits/waiting'
 import { bindDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
 import { getClusterObservers, type LoadChange } from '#runtime/faults/observers'
+import { CheckLog, type CheckState } from './coverage/check-log.ts'
 import type { ClockSampler } from './evaluation/clock-sampler.ts'
 import { type AlwaysHandle, type ClusterPredicate, Condition, throwIfViolated } from './evaluation/condition.ts'
 import { ConditionInterpreter } from './evaluation/interpreter.ts'
@@ -36,10 +37,15 @@ import { awaitStabilityWindow, awaitTimedFaults, needsSettling, type SettleFacts
 import { listLivenessKills } from './warnings/late-crashes.ts'
 import { RegressionMonitor } from './warnings/regression.ts'
 import { findUnattendedStatus, findWrongStatus } from './warnings/stale-statuses.ts'
+import { StoppedActors } from './warnings/stopped-actors.ts'
 import { type DelayedCall, WindowDelay } from './warnings/window-delay.ts'
 
 /** An `eventually` condition. `options` default to those of the run. */
-export type EventuallyRequest = Omit<EventuallyDefinition, 'wait'> & { readonly options?: WaitOptions | undefined }
+export type EventuallyRequest = Omit<EventuallyDefinition, 'wait'> & {
+  readonly options?: WaitOptions | undefined
+  /** Whether it is `() => true`, with which a model says that a state has nothing to check. @internal */
+  readonly isPlaceholder?: boolean
+}
 
 /**
  * Takes the conditions that a script declares, and keeps them checked while time advances. Before each command or fault
@@ -52,11 +58,16 @@ export class RunConditions {
    * @internal
    */
   sampler: ClockSampler | undefined
+  /** @internal */
+  readonly checks: CheckLog
   private readonly run: RunContext
   private readonly actions: ActionLog
+  private readonly stoppedActors: StoppedActors
   private readonly conditions: Condition[] = []
   /** The `always` conditions that have not been ended. */
   private readonly activeAlways = new Set<Condition>()
+  /** The requests of the conditions of a model's states. */
+  private readonly ofStates = new Map<Condition, EventuallyRequest>()
   /** For each `always` that has had no data since some action of the script, the time of that action. */
   private readonly noDataSinceMs = new Map<Condition, number>()
   /** The `eventually` conditions whose stability windows have not ended. */
@@ -79,6 +90,8 @@ export class RunConditions {
     const { cluster } = run
     this.run = run
     this.actions = new ActionLog(run, anchorsFaults)
+    this.checks = new CheckLog(cluster, () => this.readCheckState())
+    this.stoppedActors = new StoppedActors(run, this.checks)
     this.pending = new PendingConditions(cluster, run.generatedFaults, {
       onError: (error) => run.end(error),
       onHeld: (eventually) => this.warnOfUnnoticedFailures(eventually),
@@ -133,6 +146,7 @@ export class RunConditions {
       condition.isSampled = sampler !== undefined
       condition.requireEveryWrite(cluster)
       condition.evaluate(cluster, names, (result) => {
+        this.stoppedActors.onEvaluated(condition)
         if (condition.lacksData) return
         this.noDataSinceMs.delete(condition)
         if (sampler?.doubts(condition, result)) return
@@ -204,6 +218,8 @@ export class RunConditions {
    */
   awaitAll(...requests: readonly EventuallyRequest[]): void {
     const conditions = requests.map((request) => this.createEventually(request))
+    for (const [i, { condition }] of conditions.entries())
+      this.ofStates.set(condition, requests[i] as EventuallyRequest)
     this.run.generatedFaults.setWaiting(true)
     // A condition that is expected to turn false could be over by the time that the faults end.
     if (requests.every(({ stableUntilMs }) => stableUntilMs === undefined)) awaitTimedFaults(this.run.cluster)
@@ -330,9 +346,22 @@ export class RunConditions {
    */
   finish(): void {
     for (const { name } of [...this.conditions, ...this.run.names.waits]) this.run.diagnostics.noteCheck(name)
-    reportVacuousConditions(this.run, this.conditions, this.noDataSinceMs)
+    reportVacuousConditions(this.run, this.conditions, { noDataSinceMs: this.noDataSinceMs, ofStates: this.ofStates })
+    this.stoppedActors.report()
     if (!this.run.hasEnded) this.run.scriptReads?.baselines.finish(this.conditions)
     if (this.actions.countWaits() > 0) this.run.diagnostics.countCheck('waits')
+  }
+
+  private readCheckState(): CheckState {
+    const { conditions, run } = this
+    const unmet = conditions.filter(({ kind, wasTrue }) => kind === 'sometimes' && !wasTrue)
+    return {
+      conditions,
+      active: [...this.activeAlways, ...unmet],
+      waits: this.actions.countWaits(),
+      assertions: run.assertions.count,
+      checksAtEnd: this.hasCheckAtEnd || run.options.settles === true,
+    }
   }
 
   private validateDeclaration(kind: Condition['kind'], name: unknown, predicate: unknown): void {
@@ -356,8 +385,10 @@ export class RunConditions {
     const wait = resolveWait(`eventually: ${name}`, options, this.run.options)
     // `actionMs` serves the warning that a condition was true at once, which proves nothing after a generated fault.
     const actionMs = this.run.generatedFaults.fired.length === 0 ? this.actions.lastActionMs : undefined
+    if (actionMs !== undefined) this.run.diagnostics.noteCheck(`cumulative-traffic:${name}`)
     this.run.cluster.clock.catchUp()
-    const eventually = new EventuallyCondition(this.run, { ...definition, wait, actionMs })
+    const mayHaveBaseline = this.checks.mayCompareWithBaseline
+    const eventually = new EventuallyCondition(this.run, { ...definition, wait, actionMs, mayHaveBaseline })
     this.conditions.push(eventually.condition)
     return eventually
   }
@@ -379,8 +410,8 @@ export class RunConditions {
   /** Warns if an actor has stopped or a liveness probe has killed a container, although the condition has held. */
   private warnOfUnnoticedFailures(eventually: EventuallyCondition): void {
     this.lastHeld = eventually
-    const warnings = [eventually.condition.findStoppedActor(), ...listLivenessKills(this.run, eventually)]
-    for (const warning of warnings) if (warning !== undefined) this.run.warn(warning)
+    this.stoppedActors.onHeld(eventually)
+    for (const warning of listLivenessKills(this.run, eventually)) this.run.warn(warning)
   }
 
   /**
@@ -411,6 +442,7 @@ export class RunConditions {
     this.completeWindowsBefore('action')
     this.dropEventuallyConditions()
     this.actions.add(kind)
+    this.checks.onAction()
     for (const condition of this.activeAlways) {
       const hasJustLostData = condition.lacksData && !this.noDataSinceMs.has(condition)
       if (hasJustLostData) this.noDataSinceMs.set(condition, this.actions.lastActionMs)
@@ -425,6 +457,7 @@ export class RunConditions {
     const isFromConditionOrObserver = this.pending.isUpdating || isObserving(this.run.cluster)
     if (isFromConditionOrObserver || this.run.hasEnded) return
     this.completeWindowsBefore(change)
+    if (change === 'start') this.checks.onTrafficStart()
     // Load can rightly undo an earlier condition, as when an autoscaler follows it. Other traffic excuses no regression.
     const requestsCostCpu = this.run.cluster.system.notes.get(REQUEST_CPU_TOPIC) !== undefined
     if (requestsCostCpu) this.dropEventuallyConditions()

@@ -1,4 +1,5 @@
 import type { WarningId } from '#runtime/cluster/config/warnings'
+import type { CheckLog } from './coverage/check-log.ts'
 import type { Diagnostics } from './diagnostics/diagnostics.ts'
 import type { ClockSampler } from './evaluation/clock-sampler.ts'
 import type { Condition } from './evaluation/condition.ts'
@@ -16,6 +17,7 @@ export interface RunContext extends EventuallyContext {
   readonly conditions: {
     readonly count: number
     readonly hasActiveAlways: boolean
+    readonly checks: CheckLog
     sampler: ClockSampler | undefined
     listClockReaders(): Condition[]
     settle(): void

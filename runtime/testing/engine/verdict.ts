@@ -321,6 +321,8 @@ interface JudgeOptions extends TestDiagnostics {
    * requirement, so its warning does not fail the test at any level. They may also show that a check is not void.
    */
   readonly isExcerpt?: boolean
+  /** Whether the checks are the simulator's own, as in the manifest check, so that a warning proves none of them void. */
+  readonly isBuiltIn?: boolean
 }
 
 /**
@@ -330,7 +332,7 @@ interface JudgeOptions extends TestDiagnostics {
  */
 export function judge(
   results: readonly RunResult[],
-  { isSample = false, isExcerpt = false, ...test }: JudgeOptions = {},
+  { isSample = false, isExcerpt = false, isBuiltIn = false, ...test }: JudgeOptions = {},
 ): Verdict {
   const failures = [...results.flatMap((result) => result.failures), ...(test.failures ?? [])]
   const inconclusive = [...results.flatMap((result) => result.inconclusive), ...(test.inconclusive ?? [])]
@@ -377,7 +379,7 @@ export function judge(
   // `addPolicyGuesses` has put the guesses about NetworkPolicies into each failure, so their warnings would repeat it.
   const relevant = warnings.filter(({ id }) => failures.length === 0 || parseWarningId(id).name !== 'guessed-peer')
   const isWholeTest = !isExcerpt && !results.some(({ defersVoidChecks }) => defersVoidChecks)
-  const voidChecks = isWholeTest && verdict.ok ? listVoidChecks(results) : []
+  const voidChecks = isWholeTest && !isBuiltIn && verdict.ok ? listVoidChecks(results) : []
   const ordinary = keepFirstOfEachProblem(relevant).map(withoutVoidProof)
   const judged = addWarnings<Verdict>(verdict, [...ordinary, ...voidChecks], levels)
   if (!isExcerpt) return judged

@@ -62,8 +62,8 @@ export function selectVoidWarnings<W extends Finding>(results: readonly RunFindi
  */
 function isRaisedByEachRun(warning: Finding, runs: readonly RunFindings<Finding>[]): boolean {
   const key = getCheckKey(warning)
-  const withCheck = runs.filter(({ checkedProperties }) => checkedProperties?.includes(warning.property))
-  const counted = withCheck.length > 0 ? withCheck : runs
+  const listRunsWith = (name = '') => runs.filter(({ checkedProperties }) => checkedProperties?.includes(name))
+  const counted = [warning.id, warning.property].map(listRunsWith).find(({ length }) => length > 0) ?? runs
   return counted.every(({ warnings }) => warnings.some((each) => isVoid(each) && getCheckKey(each) === key))
 }
 
@@ -85,7 +85,8 @@ export function toVoidReason<W extends Finding & { readonly id: WarningId }>(war
   const optOut = `If the test is right as it is, set warnings: { '${parseWarningId(warning.id).name}': 'warn' }.`
   return {
     ...withoutVoidProof(warning),
-    message: `${warning.message} ${why}`,
+    // A message that quotes an error may lack its full stop.
+    message: `${warning.message.replace(/(?<![.?!])$/, '.')} ${why}`,
     details: [`Fix: ${fix}`, ...evidence, optOut],
   }
 }

@@ -27,7 +27,7 @@ test.each([
   [{ property: 'lapse of up during drain' }, 'warns'],
 ])("a warning that differs from the sound model's in %j: %s", async (difference, outcome) => {
   const warning = { id: 'state-lapse:up', property: 'lapse of up during restart', message: 'false for 1s' }
-  const toVerdict = (only: object) => ({ failures: [], warnings: [only] }) as unknown as ModelVerdict
+  const toVerdict = (only: object) => ({ failures: [], inconclusive: [], warnings: [only] }) as unknown as ModelVerdict
   const application = { ...database, run: async () => toVerdict({ ...warning, ...difference }) }
   expect(await runMistake(application, { symptom: /false/ } as Mistake, toVerdict(warning))).toBe(outcome)
 })

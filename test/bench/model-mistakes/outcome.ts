@@ -13,13 +13,14 @@ type Outcome = 'fails' | 'fails in setup' | 'warns' | 'missed'
 export async function runMistake(application: Application, mistake: Mistake, sound: ModelVerdict): Promise<Outcome> {
   const { symptom } = mistake
   try {
-    const { failures, warnings } = await application.run(mistake)
+    const { failures, inconclusive, warnings } = await application.run(mistake)
     for (const { message, events } of failures) {
       const lastEvent = events.at(-1)?.type ?? 'setup'
       if (symptom.test(`${message} after ${lastEvent}`)) return 'fails'
     }
     // Messages are not compared, because a mistake can shift the times in them.
-    const added = warnings.filter(
+    // A warning that proves a check void is among the reasons for an inconclusive verdict.
+    const added = [...inconclusive, ...warnings].filter(
       ({ id, property }) => !sound.warnings.some((each) => each.id === id && each.property === property),
     )
     if (added.some(({ message }) => symptom.test(message))) return 'warns'

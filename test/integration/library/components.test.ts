@@ -171,7 +171,7 @@ describe('fromWatch', () => {
   })
 
   test.each([
-    [true, 'WARN'],
+    [true, 'INCONCLUSIVE'],
     [false, 'Actors:'],
   ])('a misspelt custom resource is reported if passing is %s', (isPassing, label) => {
     const text = formatDiagnostics(judgeActor(createWatcher('databsaes.example.com'), isPassing))

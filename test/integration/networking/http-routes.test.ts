@@ -273,13 +273,13 @@ test.each([
     assert.equal(request('http://shop.local').status, command.startsWith('patch') ? 200 : 302)
     assert.ok(requests.succeeded + requests.failed > 0)
   })
-  const { status, warnings } = executeScenario(definition, { cluster: forkWithRedirect() })
+  const { status, inconclusive } = executeScenario(definition, { cluster: forkWithRedirect() })
   const warning = {
     id: 'redirected-traffic:shop.local',
     message: expect.stringContaining('HTTPRoute default/http rule 0'),
   }
-  expect(status).toBe('passed')
-  expect(warnings.filter(({ id }) => id.startsWith('redirected-traffic'))).toMatchObject(isWarned ? [warning] : [])
+  expect(status).toBe(isWarned ? 'inconclusive' : 'passed')
+  expect(inconclusive).toMatchObject(isWarned ? [warning] : [])
 })
 
 test('redirected HTTPS traffic is not advised to use HTTPS', () => {
@@ -292,7 +292,7 @@ test('redirected HTTPS traffic is not advised to use HTTPS', () => {
     run('2s')
     assert.equal(requests.failed, 0)
   })
-  const text = JSON.stringify(executeScenario(definition, { cluster: forkWithRedirect() }).warnings)
+  const text = JSON.stringify(executeScenario(definition, { cluster: forkWithRedirect() }).inconclusive)
   expect(text).toContain('to a listener with the protocol HTTPS')
   expect(text).not.toContain('https://')
 })

@@ -9,11 +9,18 @@
 import { beforeAll, expect, test, vi } from 'vitest'
 import { createTempDirectory } from '#test/support/cli'
 import { IS_SOAK } from '#test/support/soak'
-import { createDeployment, formatScenarioModule, type OracleCase } from './case.ts'
+import {
+  type Condition,
+  createDeployment,
+  createService,
+  formatScenarioModule,
+  type OracleCase,
+  type Query,
+} from './case.ts'
 import { isAccepted } from './expectations.ts'
 import { BOOTING_FRONT_ENDS, type Comparison, compareRunScenario, loadCase, playCase } from './front-ends.ts'
 import { CYCLE_LENGTH, generateCase, THEME_COUNT } from './generate.ts'
-import { RULES } from './run-judge.ts'
+import { RULES, type VoidRule } from './run-judge.ts'
 
 /** CI runs each theme once. Reaching every rule takes two rounds. */
 const SAMPLE = [0, (IS_SOAK ? 2 : 1) * THEME_COUNT - 1]
@@ -100,6 +107,38 @@ test.each([
   const scenario = await loadCase(directory, `${type}-${hosts.length}`, testCase)
   const { expected, actual } = compareRunScenario(testCase, playCase(testCase, scenario).reported)
   expect([expected.outcomes, actual]).toEqual([[{ status }], { status }])
+})
+
+const toCondition = (query: Query): Condition => ({ query, isNegated: false, isOptional: false })
+const NODE_IS_READY = { type: 'assert', condition: toCondition({ type: 'nodeReady', name: 'node-1' }) } as const
+
+test.each<[VoidRule, OracleCase['script']]>([
+  [
+    'a fault never fires',
+    [{ type: 'inject', fault: { kind: 'power', host: 'node-1', start: { after: '1h' } } }, NODE_IS_READY],
+  ],
+  ['the last assertion is early', [{ type: 'powerOff', host: 'node-1' }, NODE_IS_READY]],
+  [
+    'an always has lost its data',
+    [
+      { type: 'apply', manifest: createService(), isCaught: false },
+      { type: 'apply', manifest: createDeployment(1), isCaught: false },
+      { type: 'run', ms: 6_000, isCaught: false },
+      { type: 'startTraffic' },
+      { type: 'always', condition: toCondition({ type: 'recent', periodMs: 2_000 }), throwsIfFalse: false },
+      { type: 'run', ms: 3_000, isCaught: false },
+      { type: 'stopTraffic' },
+      { type: 'run', ms: 4_000, isCaught: false },
+      { type: 'scale', replicas: 0, isCaught: false },
+      { type: 'endAlways' },
+    ],
+  ],
+])('a case is inconclusive if %s', async (rule, script) => {
+  const testCase = { seed: 1, nodes: 1, seeds: 1, schedule: [], script }
+  const scenario = await loadCase(directory, rule.replaceAll(' ', '-'), testCase)
+  const { expected, actual } = compareRunScenario(testCase, playCase(testCase, scenario).reported)
+  expect([expected.outcomes, actual]).toEqual([[{ status: 'inconclusive' }], { status: 'inconclusive' }])
+  expect(expected.rules).toContain(rule)
 })
 
 const usesEveryTheme = indexes.length >= 2 * THEME_COUNT && indexes.some((index) => index % CYCLE_LENGTH === 0)

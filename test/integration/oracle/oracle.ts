@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '#runtime/cluster/cluster'
 import { getPropertyName, type OracleCase, type Step } from './case.ts'
-import { type GeneratedFaults, type JudgedRun, READINGS, RULES, type Rule, RunJudge } from './run-judge.ts'
+import { type GeneratedFaults, type JudgedRun, READINGS, type Rule, RunJudge } from './run-judge.ts'
 import { getObjectKey } from './state.ts'
 
 export interface Outcome {
@@ -52,7 +52,7 @@ export function judgeTest(runs: readonly OracleRun[], search?: OracleCase): Expe
     ),
   )
   const outcomes = new Map(judged.flatMap((each) => each.outcomes).map((each) => [JSON.stringify(each), each]))
-  const rules = RULES.filter((rule) => judged.every((each) => each.rules.has(rule)))
+  const rules = [...(judged[0]?.rules ?? [])].filter((rule) => judged.every((each) => each.rules.has(rule)))
   return { outcomes: [...outcomes.values()], rules: new Set(rules) }
 }
 
@@ -65,7 +65,7 @@ function combineRuns(runs: readonly JudgedRun[], search: OracleCase | undefined)
       ),
       rules: new Set([...failed.failures.map(({ rule }) => rule), ...failed.notes]),
     }
-  const listUnmet = (field: 'names' | 'sometimes'): string[] =>
+  const listUnmet = (field: 'names' | 'sometimes' | 'scriptFaults'): string[] =>
     runs.flatMap((run) => [...run[field].keys()]).filter((key) => !runs.some((run) => run[field].get(key)))
   const isVacuous = (property: string): boolean => runs[0]?.vacuous.includes(property) === true
   const unreached = (search?.script ?? []).flatMap((step, index): Outcome[] => {
@@ -86,6 +86,8 @@ function combineRuns(runs: readonly JudgedRun[], search: OracleCase | undefined)
   const isAlwaysVoid = (check: string): boolean => runs.every(({ voidChecks }) => voidChecks.includes(check))
   if (runs[0]?.voidChecks.some(isAlwaysVoid)) doubts.push('the status is stale')
   if (!runs.some(({ hasCheck }) => hasCheck)) doubts.push('nothing is checked')
+  if (listUnmet('scriptFaults').length > 0) doubts.push('a fault never fires')
+  doubts.push(...(runs[0]?.voids ?? []).filter((rule) => runs.every(({ voids }) => voids.includes(rule))))
   return doubts.length > 0
     ? { outcomes: [{ status: 'inconclusive' }], rules: new Set(doubts) }
     : { outcomes: [{ status: 'passed' }], rules: new Set(['everything held', ...runs.flatMap(({ notes }) => notes)]) }

@@ -38,6 +38,7 @@ export class Recorder {
     lastWriteMs: 0,
     isStatusFrozen: false,
     hasUnmatchedFault: false,
+    scriptFaults: new Map(),
     startedFaults: 0,
     hasScheduledFault: false,
     timedFaults: [],
@@ -182,8 +183,14 @@ export class Recorder {
     const isSilent = (node: string): boolean =>
       !hostsUp.includes(node) ||
       this.listActiveFaults().some((fault) => fault.kind === 'partition' && 'from' in fault && fault.from === node)
+    const scriptFaults = new Map<string, boolean>()
+    for (const { fault, injected } of this.faults.filter(({ owner }) => owner === 'script')) {
+      const key = JSON.stringify(fault)
+      scriptFaults.set(key, scriptFaults.get(key) || injected > 0)
+    }
     this.add({
       hostsUp,
+      scriptFaults,
       silentNodes: ['node-1', 'node-2'].filter((node) => system.hosts.includes(node) && isSilent(node)),
       controlPlane: this.getControlPlane(),
       hasUnmatchedFault: this.faults.some(

@@ -77,7 +77,10 @@ export const RULES = [
   'no random fault fires',
   'no random fault meets a condition',
 ] as const
-export type Rule = (typeof RULES)[number]
+export type Rule = (typeof RULES)[number] | VoidRule
+
+/** The ways in which a check of a case can be void. Generated cases seldom have one, so each has a fixed case. */
+export type VoidRule = 'a fault never fires' | 'the last assertion is early' | 'an always has lost its data'
 
 /** One way to read the tolerances. */
 interface Reading {
@@ -109,6 +112,10 @@ export interface JudgedRun {
   readonly vacuous: readonly string[]
   /** The checks that have rested on a wrong status, and so prove nothing if they do so in every run. */
   readonly voidChecks: readonly string[]
+  /** Whether each fault of the script has acted. One run is enough for that too. */
+  readonly scriptFaults: ReadonlyMap<string, boolean>
+  /** The other ways in which a check was void in this run. */
+  readonly voids: readonly VoidRule[]
   readonly hasCheck: boolean
   readonly hasGeneratedFault: boolean
   /** Whether a generated fault was in force at a time at which it puts a condition to the test. */
@@ -151,6 +158,8 @@ export class RunJudge {
   private readonly alwaysEnds = new Map<number, Moment>()
   private now: Moment
   private firstActionMs: number | undefined
+  /** When each command or fault began, by the index of its step. */
+  private readonly actions = new Map<number, Moment>()
   private actionCount = 0
   /** From when `until` counts. */
   private originMs = 0
@@ -193,6 +202,8 @@ export class RunJudge {
       sometimes: this.sometimes,
       vacuous: this.vacuous,
       voidChecks: this.voidChecks,
+      scriptFaults: last.scriptFaults,
+      voids: this.failures.length > 0 ? [] : this.listVoids(states),
       hasCheck: script.some(isCheck) || [...this.sometimes.values()].includes(true),
       ...this.judgeGeneratedFaults(),
     }
@@ -238,7 +249,7 @@ export class RunJudge {
       case 'runUntil':
         return this.playRunUntil(step, index)
       default:
-        return this.playAction(step)
+        return this.playAction(step, index)
     }
   }
 
@@ -297,7 +308,7 @@ export class RunJudge {
     if (lacksData(condition, state)) this.notes.push('a wait or an assertion has no data')
   }
 
-  private playAction(step: Step): boolean {
+  private playAction(step: Step, index: number): boolean {
     if (this.windowsEndMs > this.now.atMs) {
       const isTraffic = step.type === 'startTraffic' || step.type === 'stopTraffic'
       this.notes.push(isTraffic ? 'traffic waits for a window' : 'an action waits for a window')
@@ -306,6 +317,7 @@ export class RunJudge {
     if (this.brokenAtMs <= this.now.atMs) return false
     this.drawFaults(this.firstActionMs === undefined)
     this.firstActionMs ??= this.now.atMs
+    if (!step.type.endsWith('Traffic')) this.actions.set(index, this.now)
     const hasSucceeded = this.recorder.tryAction(step)
     this.now = this.getMoment(this.recorder.states.length - 1)
     return hasSucceeded || ('isCaught' in step && step.isCaught) || this.throwInBody()
@@ -537,6 +549,43 @@ export class RunJudge {
     // Each end of the window waits for a poll.
     const pollingMs = takesTime(condition) && this.reading.window === 'longest' ? 2 * POLLING_MS : 0
     return Math.max(over.atMs, this.getWindowEnd(start.atMs, stableFor)) + pollingMs
+  }
+
+  private listVoids(states: readonly State[]): VoidRule[] {
+    const voids: VoidRule[] = []
+    if (this.testCase.script.some((step, index) => this.hasLostData(step, index, states)))
+      voids.push('an always has lost its data')
+    if (this.isLastAssertionEarly()) voids.push('the last assertion is early')
+    return voids
+  }
+
+  /** Whether an `always` had no data from some action until its end. */
+  private hasLostData(step: Step, index: number, states: readonly State[]): boolean {
+    if (step.type !== 'always') return false
+    const end = this.alwaysEnds.get(index)?.index ?? Infinity
+    return [...this.actions].some(([actionIndex, action]) => {
+      const isActive = actionIndex > index && action.index < end
+      return isActive && states.slice(action.index, end + 1).every((state) => lacksData(step.condition, state))
+    })
+  }
+
+  /**
+   * Whether the script ends with an assertion just after an action, about a value that is still to change. The engine
+   * compares the value, which may change although the assertion stays true, so the longest reading assumes that it does.
+   */
+  private isLastAssertionEarly(): boolean {
+    const { script, stableFor = MIN_DEFAULT_WINDOW_MS, profile, schedule } = this.testCase
+    const index = script.findLastIndex((step) => 'condition' in step)
+    const step = script[index]
+    const [actionIndex = Infinity, action] = [...this.actions].at(-1) ?? []
+    if (step?.type !== 'assert' || action === undefined || actionIndex > index) return false
+    const hasWaited = script.slice(actionIndex).some((each) => 'ms' in each && each.ms > 0)
+    if (hasWaited || this.now.atMs - action.atMs >= IN_FLIGHT_MS) return false
+    if (this.reading.window === 'longest') return true
+    // The engine does not look for it in a run with generated faults.
+    if (step.condition.query.type !== 'nodeReady' || profile !== undefined || schedule.length > 0) return false
+    const isFalse = (state: State): boolean => evaluate(step.condition, state) !== true
+    return this.findState(this.now.index, this.now.atMs + stableFor - SAMPLING_MS, isFalse) !== undefined
   }
 
   private judgeGeneratedFaults(): Pick<JudgedRun, 'hasGeneratedFault' | 'hasTestedFault'> {

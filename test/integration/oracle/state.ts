@@ -18,6 +18,8 @@ export interface State {
   readonly isStatusFrozen: boolean
   /** Whether a request fault of the script has not matched a request so far. */
   readonly hasUnmatchedFault: boolean
+  /** Whether each fault of the script, as JSON, has acted so far. */
+  readonly scriptFaults: ReadonlyMap<string, boolean>
   /** The number of faults that have started so far. */
   readonly startedFaults: number
   /** Whether a fault of the script is waiting for its time. */

@@ -3,6 +3,7 @@
  * profile that matches none. A profile describes how the containers with a certain image and command behave.
  */
 
+import { distance } from 'fastest-levenshtein'
 import { findSimilarName } from '#actor-model/contract'
 import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { parseImageName } from '#api/meta/image-name'
@@ -85,6 +86,36 @@ export function hasSimilarImage(
 ): boolean {
   if (findImageUse({ image: profile.image }, uses)) return true
   return findSimilarImage(profile, listImagesWithoutProfile(profiles, uses)) !== undefined
+}
+
+/**
+ * Whether no container has the repository of a profile, and one has the same name elsewhere or the name with a typo. This
+ * is stricter than `hasSimilarImage`, because tests share their options: `api-worker` may be meant for another test.
+ */
+export function isMisspeltImage(
+  profile: ImageBehaviour,
+  profiles: readonly ImageBehaviour[],
+  uses: readonly ImageUse[],
+): boolean {
+  const repository = profile.image.replace(/[:@][^/]*$/, '')
+  if (findImageUse({ image: repository }, uses)) return false
+  const name = getBaseName(repository)
+  return listImagesWithoutProfile(profiles, uses).some((image) => isTypo(name, getBaseName(image)))
+}
+
+/** The end of a name such as `shard-2`, `web-v2` or `zone-b`, which tells the members of a family apart. */
+const MEMBER_SUFFIX = /(?:[-_]?v?\d+|[-_][a-z])$/
+
+function isTypo(a: string, b: string): boolean {
+  if (a === b) return true
+  if (a.replace(MEMBER_SUFFIX, '') === b.replace(MEMBER_SUFFIX, '')) return false
+  const edits = distance(a, b)
+  const hasSwappedLetters = edits === 2 && [...a].sort().join() === [...b].sort().join()
+  if (hasSwappedLetters) return true
+  // One letter is all that tells `api` from `app`, or `mysql` from `mssql`.
+  const length = Math.max(a.length, b.length)
+  if (edits === 1) return a.length !== b.length || length > 5
+  return edits === 2 && length >= 10
 }
 
 /** Lists the images that a misspelled profile may have meant: those that no profile other than `*` matches. */

@@ -41,6 +41,7 @@ import {
   explainUnstartedProgram,
   findImageUse,
   hasSimilarImage,
+  isMisspeltImage,
   listHookImageUses,
   listImageUses,
   suggestImage,
@@ -387,6 +388,7 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
           message: `The fault "${description}" never fired${reason === undefined ? '.' : `: ${reason}`}`,
           why: 'The test does not show what happens under that fault. Its target may have been down already, the connection, launch, call or change that it waits for may not have come, or the test may have ended first.',
           fix: "check the fault's target, and let time pass beyond its `start`, for example with run('1m').",
+          isVoid: true,
         })
       })
     return [...names, ...effects]
@@ -468,6 +470,7 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
           message: `The \`images\` entry ${mismatch}`,
           why: 'The behaviour that the entry describes was never simulated, so the test may not cover the case that you meant.',
           fix: 'correct the `image` or the `command` of the entry, or remove the entry.',
+          isVoid: !isUsed && isMisspeltImage(profile, profiles, uses),
         })
       }
       const { name, hash } = profile.program

@@ -318,6 +318,7 @@ export class Reads extends ReadLog {
         finding: `could not see that ${unseen.address} was in the state "${unseen.path}"`,
         why: 'The actor entered and left that state while it handled a single event, so no snapshot shows the state.',
         fix: `count how often the state was entered, with countEntries('${unseen.path}') on the result of cluster.actor(…).`,
+        isVoid: true,
       },
       'coverage',
     )

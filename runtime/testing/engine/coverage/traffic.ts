@@ -13,6 +13,7 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import { listTrafficWithOperations, readTrafficContext } from '#runtime/cluster/traffic/traffic'
 import { type CounterRead, getClusterObservers } from '#runtime/faults/observers'
 import type { WarningAdvice } from '../verdict.ts'
+import type { CheckLog } from './check-log.ts'
 import type { CoverageCheck } from './names.ts'
 
 /** The longest pause in traffic that causes no warning. A rollout or restart of the sending pod takes less. */
@@ -39,17 +40,13 @@ export function prepareTrafficForLookAhead({ system }: Cluster, keepsTraffic: bo
 /**
  * Requires each traffic generator to have a running sender, and the test to read its request counters.
  *
- * @param options.mustReadCounters False for a run that is only a part of a test, which may read the counters later.
+ * @param checks Absent for a run that is only a part of a test, which may read the counters later.
  */
-export const listTrafficRequirements = (
-  { system }: Cluster,
-  { mustReadCounters }: { readonly mustReadCounters: boolean },
-): CoverageCheck[] =>
+export const listTrafficRequirements = ({ system }: Cluster, checks?: CheckLog): CoverageCheck[] =>
   listTrafficGenerators(system).flatMap((address) => {
     const traffic = readTrafficContext(system, address) as TrafficContext
-    const reader = mustReadCounters
-      ? checkCountersWereRead(traffic, address, getClusterObservers(system).counterReads.get(address))
-      : undefined
+    const reader =
+      checks && checkCountersWereRead(traffic, address, getClusterObservers(system).counterReads.get(address), checks)
     return [checkSenderHadPods(traffic), reader].filter((each) => each !== undefined)
   })
 
@@ -108,6 +105,7 @@ function checkCountersWereRead(
   traffic: TrafficContext,
   address: Address,
   read: CounterRead | undefined,
+  checks: CheckLog,
 ): CoverageCheck | undefined {
   if (read === undefined && traffic.failed === 0) return undefined
   const host = getRequestedHost(traffic.input.request)
@@ -116,5 +114,10 @@ function checkCountersWereRead(
   const unread = describeUnreadResults(traffic, read)
   if (unread === undefined) return { id, problem: undefined }
   const { finding, ...advice } = unread
-  return { id, problem: { id: `unread-traffic:${host}`, property, message: `The ${property} ${finding}.`, ...advice } }
+  const mark = checks.findMarkOfTraffic(traffic.input.startMs)
+  // A check of the latency could have failed. An assertion about results from before the first request could not.
+  const ignored = { assertions: read === 'too early' ? 1 : 0 }
+  const isVoid = read !== 'only latency' && mark !== undefined && !checks.hasCheckSince(mark, ignored)
+  const message = `The ${property} ${finding}.`
+  return { id, problem: { id: `unread-traffic:${host}`, property, message, ...advice, isVoid } }
 }

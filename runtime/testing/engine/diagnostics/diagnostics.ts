@@ -80,7 +80,7 @@ export class Diagnostics {
 
   /**
    * Records that the run makes the check whose warnings have this `property`. A run without the check then does not keep
-   * it from being void.
+   * it from being void. For a warning that only some of the runs with the check look for, pass its ID.
    *
    * @internal
    */

@@ -19,7 +19,7 @@ const requireAtEnd = ({ diagnostics }: RunContext, listChecks: () => readonly Co
 /** Fails a controller that keeps triggering itself, and warns of controllers and webhooks that were never called. */
 export function monitorUserCode(run: RunContext): Monitor {
   const monitor = observeUserCode(run)
-  return requireAtEnd(run, () => [...monitor.checkCalls(), ...monitor.selectors.check(run)])
+  return requireAtEnd(run, () => [...monitor.checkCalls(run.cluster), ...monitor.selectors.check(run)])
 }
 
 /** Like `monitorUserCode`, but accepts code that was never called, because a matcher's run is only a part of a test. */
@@ -49,11 +49,11 @@ export const monitorDeclarations = (run: RunContext): Monitor => requireAtEnd(ru
 
 /** Requires the test's traffic to have had a running sender, and the test to have read its results. */
 export const monitorTraffic = (run: RunContext): Monitor =>
-  requireAtEnd(run, () => listTrafficRequirements(run.cluster, { mustReadCounters: true }))
+  requireAtEnd(run, () => listTrafficRequirements(run.cluster, run.conditions.checks))
 
 /** Like `monitorTraffic`, for a run such as a matcher's, after which the test may still read the results. */
 export const monitorTrafficSenders = (run: RunContext): Monitor =>
-  requireAtEnd(run, () => listTrafficRequirements(run.cluster, { mustReadCounters: false }))
+  requireAtEnd(run, () => listTrafficRequirements(run.cluster))
 
 export const monitorCommandWarnings = (run: RunContext): Monitor => ({ finish: () => reportCommandWarnings(run) })
 

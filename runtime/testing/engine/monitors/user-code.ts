@@ -6,12 +6,19 @@
 
 import { capitalize } from '#base/encoding/capitalize'
 import type { ControllerDefinition } from '#client/controller/definition'
-import type { WebhookCall, WebhookResult } from '#machines/control-plane/kube-apiserver/webhooks/types'
+import type {
+  AdmissionWebhook,
+  WebhookCall,
+  WebhookResult,
+} from '#machines/control-plane/kube-apiserver/webhooks/types'
 import type { RecordEventMessage, SyncFinished } from '#protocol/cache'
 import { isExternalRequest } from '#protocol/external-system'
 import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/observation/trace'
+import type { Cluster } from '#runtime/cluster/cluster'
 import type { ReconcilerMemory } from '#runtime/cluster-state/diagnosis/missed-changes'
 import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/options'
+import { getFaultBehaviour } from '#runtime/faults/kinds'
+import { listScheduledFaults } from '#runtime/faults/schedule'
 import type { CoverageCheck } from '../coverage/names.ts'
 import { ControllerHotLoopDetector } from '../loops/controller-hot-loop.ts'
 import type { WarningAdvice } from '../verdict.ts'
@@ -31,6 +38,8 @@ export class UserCodeMonitor {
   private readonly externalSystems: Map<string, boolean>
   /** The last error of each function that was called, or undefined if any of its calls has succeeded. */
   private readonly errors = new Map<string, string | undefined>()
+  /** The keys of `errors` for webhooks with `failurePolicy: Ignore`, which a test may rightly let throw. */
+  private readonly mayThrow = new Set<string>()
   /** The names of the controllers, by the id of the machine that reconciles an object. */
   private readonly reconcilers: ReadonlyMap<string, string>
 
@@ -53,7 +62,7 @@ export class UserCodeMonitor {
   }
 
   /** Checks that each controller, webhook and external system was called, and that no function always threw. */
-  checkCalls(): readonly CoverageCheck[] {
+  checkCalls(cluster: Cluster): readonly CoverageCheck[] {
     const checkUse = (name: string, property: string, wasCalled: boolean, fix: string): CoverageCheck => {
       const why = 'That code never ran, so the test says nothing about it.'
       return {
@@ -66,9 +75,10 @@ export class UserCodeMonitor {
     const checkSuccess = ([description, error]: readonly [string, string | undefined]): CoverageCheck => {
       const property = `every ${description} threw`
       if (error === undefined) return { id: property, problem: undefined }
+      const advice = { ...FAILING_CODE_ADVICE, isVoid: !this.mayThrow.has(description) && !hasFailedRequests(cluster) }
       return {
         id: property,
-        problem: { id: 'failing-code', property, message: `${capitalize(property)}: ${error}`, ...FAILING_CODE_ADVICE },
+        problem: { id: 'failing-code', property, message: `${capitalize(property)}: ${error}`, ...advice },
       }
     }
     return [
@@ -106,8 +116,11 @@ export class UserCodeMonitor {
     if (controller === undefined && machine !== 'webhook-call') return
     const sent = effects.flatMap((effect) => (effect.do === 'send' ? [effect.event] : []))
     const result = sent.find((event): event is WebhookResult => event.type === 'webhook.result')
-    if (result?.isFunctionError || result?.body !== undefined)
-      this.recordOutcome(formatWebhookCall((after?.context as WebhookCall | undefined)?.webhook.name), result.error)
+    if (result?.isFunctionError || result?.body !== undefined) {
+      const webhook: Partial<AdmissionWebhook> | undefined = (after?.context as WebhookCall | undefined)?.webhook
+      if (webhook?.failurePolicy === 'Ignore') this.mayThrow.add(formatWebhookCall(webhook.name))
+      this.recordOutcome(formatWebhookCall(webhook?.name), result.error)
+    }
     const finished = sent.find((event): event is SyncFinished => event.type === 'sync.finished')
     if (controller === undefined || finished === undefined || finished.outcome === 'gone') return
     for (const read of (after?.context as ReconcilerMemory | undefined)?.lastCall?.reads ?? [])
@@ -124,10 +137,18 @@ export class UserCodeMonitor {
   }
 }
 
+/** Whether a fault of the test has acted on requests. Code may then rightly throw for as long as the test lasts. */
+const hasFailedRequests = ({ system }: Cluster): boolean =>
+  listScheduledFaults(system).some(({ fault, owner, injected }) => {
+    const { interceptor, findRejection } = getFaultBehaviour(fault)
+    return owner === 'script' && injected > 0 && (interceptor ?? findRejection) !== undefined
+  })
+
 const formatWebhookCall = (webhook = ''): string => `call of the webhook ${webhook}`
 const formatReconcile = (controller: string): string => `reconcile of the ${controller} controller`
 
 export const FAILING_CODE_ADVICE: WarningAdvice = {
   why: 'That code never succeeded, so the test ran without the work that the code is meant to do.',
   fix: 'correct the cause of that error.',
+  isVoid: true,
 }

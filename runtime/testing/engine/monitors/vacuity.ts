@@ -2,22 +2,27 @@
 
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { describeLastAttempt } from '#runtime/cluster-state/condition'
-import { type Condition, NEVER_TRUE_REMARK } from '../evaluation/condition.ts'
+import type { Reads } from '../coverage/reads.ts'
+import { Condition, NEVER_TRUE_REMARK } from '../evaluation/condition.ts'
 import type { RunContext } from '../run-context.ts'
 import type { DiagnosticInput } from '../verdict.ts'
+import { hasCallbacks } from './callbacks.ts'
 
-/**
- * Applies each rule below. A requirement is reported only if no run of the test meets it.
- *
- * @param noDataSinceMs For each `always` that has had no data since some action of the script, the time of that action.
- */
+interface ConditionFacts {
+  /** For each `always` that has had no data since some action of the script, the time of that action. */
+  readonly noDataSinceMs: ReadonlyMap<Condition, number>
+  /** The conditions of a model's states, which are evaluated again after each event. */
+  readonly ofStates: ReadonlyMap<Reads, { readonly isPlaceholder?: boolean }>
+}
+
+/** Applies each rule below. A requirement is reported only if no run of the test meets it. */
 export function reportVacuousConditions(
   run: RunContext,
   conditions: readonly Condition[],
-  noDataSinceMs: ReadonlyMap<Condition, number>,
+  { noDataSinceMs, ofStates }: ConditionFacts,
 ): void {
   requireEachToBeTrueOnce(run, conditions)
-  requireReadsOfTestedCluster(run, conditions)
+  requireReadsOfTestedCluster(run, conditions, ofStates)
   requireListsInUsedNamespaces(run, conditions)
   // A run that has ended early has not given its conditions the chance to see more.
   if (run.hasEnded) return
@@ -58,12 +63,39 @@ function describeNeverTrue(condition: Condition): DiagnosticInput {
 }
 
 /** Without this rule, a condition would pass by reading another cluster, a deleted object, or an outdated copy. */
-function requireReadsOfTestedCluster({ diagnostics, names }: RunContext, conditions: readonly Condition[]): void {
-  for (const reads of [...conditions, ...names.waits]) {
+function requireReadsOfTestedCluster(
+  run: RunContext,
+  conditions: readonly Condition[],
+  ofStates: ConditionFacts['ofStates'],
+): void {
+  const { diagnostics, names } = run
+  for (const [index, reads] of [...conditions, ...names.waits].entries()) {
     const inconclusiveReason = reads.findInconclusiveReason()
-    if (inconclusiveReason !== undefined) diagnostics.report('inconclusive', inconclusiveReason)
-    else diagnostics.require(`reads of ${reads.kind}: ${reads.name}`, reads.findConstantResult())
+    if (inconclusiveReason !== undefined) {
+      diagnostics.report('inconclusive', inconclusiveReason)
+      continue
+    }
+    const warning = reads.findConstantResult()
+    const state = ofStates.get(reads)
+    // A `sometimes` may ask what the script has seen earlier, which differs between the runs of a search.
+    const conditionCount = state !== undefined || reads.kind === 'sometimes' ? 0 : index + 1
+    const isVoid = (): boolean => !state?.isPlaceholder && !mayResultChange(run, reads, conditionCount)
+    const problem = warning && { ...warning, isVoid: isVoid() }
+    diagnostics.require(`reads of ${reads.kind}: ${reads.name}`, problem)
   }
+}
+
+/**
+ * Whether a condition that reads nothing from the cluster could still have had another result.
+ *
+ * @param conditionCount How many conditions the script must have declared before a read that can affect this one.
+ */
+function mayResultChange({ names, conditions }: RunContext, reads: Reads, conditionCount: number): boolean {
+  if (reads instanceof Condition && reads.readsClock) return true
+  // The script stands still while it waits for a condition.
+  const mayScriptAffect = reads.kind === 'always' || conditionCount === 0
+  if (mayScriptAffect && conditions.checks.mayHaveStoredRead(conditionCount)) return true
+  return names.clusters.some(hasCallbacks)
 }
 
 /** Without this rule, `c.get('pods').every(…)` would pass on the empty list of `default`, with the pods in `shop`. */
@@ -86,17 +118,18 @@ function warnOfLostData(run: RunContext, noDataSinceMs: ReadonlyMap<Condition, n
         finding: `had no requests to look at from the command or fault at ${formatSimulatedTime(atMs)} on`,
         why: 'The condition is skipped while requests.last(…) is empty, so it checked nothing after that time.',
         fix: 'keep the traffic running, or end the condition earlier by calling stop() on the result of always().',
+        isVoid: true,
       }),
     )
   }
 }
 
-/** Otherwise "never in the state `failed`" would pass for an actor that has stopped, or has left that state at once. */
+/** Otherwise "never in the state `failed`" would pass for an actor that has left that state at once. */
 function warnOfUnseenActorStates(run: RunContext, conditions: readonly Condition[]): void {
   const warnings = conditions
     .filter(({ kind }) => kind === 'always')
-    .flatMap((condition) => [condition.findStoppedActor(), condition.findUnseenState()])
-  for (const warning of warnings) if (warning !== undefined) run.warn(warning)
+    .flatMap((condition) => condition.findUnseenState() ?? [])
+  for (const warning of warnings) run.warn(warning)
 }
 
 /** Otherwise "all pods of api are ready" would pass while a quota refuses every pod. */

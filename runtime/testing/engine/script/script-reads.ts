@@ -93,6 +93,7 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   onObjectRead(read: ObjectRead): void {
+    this.run.conditions.checks.onScriptRead('cluster')
     // The script may change the list that it has received.
     this.addObject('value', { ...read, value: Array.isArray(read.value) ? [...read.value] : read.value })
     this.lists.onQuery(read)
@@ -129,11 +130,13 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   onActorRead(address: string): void {
+    this.run.conditions.checks.onScriptRead('cluster')
     this.lastActor = address
   }
 
   /** Logs a read of a traffic's counter, such as `failed`. If its last request has failed, the Service is logged too. */
   onCounterRead(address: string, counter: TrafficCounter): void {
+    this.run.conditions.checks.onScriptRead('traffic')
     const last = readTrafficContext(this.run.cluster.system, address as Address)?.last
     if (last?.failure !== undefined) this.addService(last.ip)
     this.add(`${address}/${counter}`, { type: 'counter', address: address as Address, counter })
@@ -152,6 +155,7 @@ export class ScriptReads implements ObjectReadListener {
   /** Logs a command or a request whose result the script has seen, and the objects that this result came from. */
   onCall(call: CallRead): void {
     const { startMs, description, targets, showsTargets, failedIp } = call
+    this.run.conditions.checks.onScriptRead('cluster')
     // The time that a read itself takes does not count, so a script can make several requests and then compare them.
     if (this.readAtMs === startMs) this.readAtMs = this.run.cluster.clock.now
     if (failedIp !== undefined) this.addService(failedIp)

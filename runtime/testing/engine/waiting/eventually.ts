@@ -45,6 +45,8 @@ export interface EventuallyDefinition {
   readonly isWaived?: () => boolean
   /** The simulated time of the action whose effect the condition checks. @internal */
   readonly actionMs?: number | undefined
+  /** Whether the condition may compare a total of some traffic with an earlier value of it. @internal */
+  readonly mayHaveBaseline?: boolean
   readonly wait: ResolvedWait
   readonly explain?: ExplainFailure | undefined
   /** The simulated time from which the condition is expected to turn false. Its stability window ends there. */
@@ -392,7 +394,8 @@ export class EventuallyCondition {
    */
   private warnOfCumulativeReads(): void {
     const warning = this.condition.findCumulativeReads(this.definition.actionMs ?? -Infinity)
-    if (warning !== undefined) withoutReportingReads(() => this.run.warn(warning))
+    if (warning !== undefined)
+      withoutReportingReads(() => this.run.warn({ ...warning, isVoid: !this.definition.mayHaveBaseline }))
   }
 
   private readsStaleStatus(freshness: StatusFreshness): boolean {

@@ -28,6 +28,8 @@ import type { ScriptRead, StateBeforeAction } from '../script/script-reads.ts'
 import { awaitDecision } from '../waiting/pending-conditions.ts'
 import { StabilityWindow } from '../waiting/stability-window.ts'
 
+const PROPERTY = 'early assertion'
+
 /** A scalar or the length of a list that has not changed since the last action. */
 interface UnchangedValue {
   readonly label: string
@@ -51,23 +53,41 @@ export function warnOfEarlyAssertion(
   const candidates = reads.filter(({ lastAction }) => lastAction === action)
   if (action === undefined || candidates.length === 0 || !canLookAhead(cluster)) return
   const atMs = cluster.now
+  const { isAtLastAction } = run.conditions.checks
+  // A search examines only one of its runs, and the others must not count as sound.
+  run.diagnostics.noteCheck(PROPERTY)
   const fork = cluster.history.forkUnobserved()
   // The fork runs last, because it shares the variables of the user's controllers with the run.
   run.onFinish(() => {
     // `hasEnded` means that an exception has ended the run early. It is false for a run that has completed.
     if (run.hasEnded) return
-    const values = candidates.flatMap((read) => findUnchangedValue(fork, action, read) ?? [])
+    const unchanged = new Map(candidates.map((read) => [read, findUnchangedValue(fork, action, read)]))
+    const values = [...unchanged.values()].filter((value) => value !== undefined)
     if (values.length === 0) return
     const changed = awaitChange(fork, values, stableForMs)
     if (changed === undefined) return
+    // An assertion could have failed if it has also read something that the action has changed.
+    const readsOnlyOldValues = listAssertedReads(candidates).every((read) => unchanged.get(read) !== undefined)
     run.warn({
       id: 'early-assertion',
-      property: 'early assertion',
+      property: PROPERTY,
       atMs,
       message: `The last assertion may have come too early: ${changed.label} was still ${changed.value}, and became ${changed.read()} after another ${formatSimulatedTime(fork.now - atMs)}.`,
       why: 'An assertion checks one instant. It saw the value from before your last command or fault, which had not taken effect yet.',
       fix: 'use eventually(…) to wait for the new value, or always(…) to require that the old value stays.',
+      isVoid: isAtLastAction && readsOnlyOldValues,
     })
+  })
+}
+
+/** Leaves out the objects that were looked up only for a field of their view, and the sources of a command's output. */
+function listAssertedReads(reads: readonly ScriptRead[]): ScriptRead[] {
+  const getTarget = ({ namespace, name }: ObjectRead): string => `${namespace}/${name}`
+  const values = reads.flatMap((entry) => (entry.type === 'value' ? [entry.read] : []))
+  const viewed = new Set(values.filter(({ field }) => field !== 'object').map(getTarget))
+  return reads.filter((entry) => {
+    if (entry.type !== 'value') return entry.type === 'counter'
+    return entry.read.field !== 'object' || !viewed.has(getTarget(entry.read))
   })
 }
 

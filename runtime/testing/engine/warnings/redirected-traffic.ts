@@ -45,6 +45,6 @@ function listRedirectChecks(cluster: Cluster): CoverageCheck[] {
     const message = `The traffic to ${host} never reached your pods: its only successes were redirects from ${rule?.detail ?? 'the proxy'}.`
     const why =
       'traffic() does not follow redirects, so these requests would succeed even if your application were down.'
-    return [{ id, problem: { id: `redirected-traffic:${host}`, property, message, why, fix } }]
+    return [{ id, problem: { id: `redirected-traffic:${host}`, property, message, why, fix, isVoid: true } }]
   })
 }

@@ -373,8 +373,14 @@ export function listGeneratorOptions(test: ParsedModelTest): string[] {
 
 type Callback = (...args: unknown[]) => unknown
 const functionSchema = v.custom<Callback>((value) => typeof value === 'function', expecting('a function'))
+/** Stands for each `() => true` of a model. Every state needs a check, so this is how one says that it has none. */
+export const NO_CHECK = (): boolean => true
+
 /** A function of the user. It is wrapped so that `Date` shows the simulated time of the path while it runs. */
-const callbackSchema = v.pipe(functionSchema, v.transform(bindToPathClock))
+const callbackSchema = v.pipe(
+  functionSchema,
+  v.transform((callback) => (String(callback) === '() => true' ? NO_CHECK : bindToPathClock(callback))),
+)
 const conditionWithOptionsSchema = closedObject({ condition: callbackSchema, ...waitEntries })
 const bareConditionSchema = v.pipe(
   callbackSchema,

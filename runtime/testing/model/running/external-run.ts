@@ -307,6 +307,7 @@ const createIgnoredClusterWarning = (field: string): WarningInput => ({
   message: `The cluster in the field "${field}" of the result of \`setup\` was ignored.`,
   why: 'A model lets simulated time pass only in a cluster whose field is named "cluster", so this one was neither waited for nor checked.',
   fix: 'name the field "cluster".',
+  isVoid: true,
 })
 
 const NO_CLOCK_WARNING: WarningInput = {

@@ -15,7 +15,7 @@ import type { RunNames } from '../../engine/coverage/names.ts'
 import type { Task } from '../../engine/task.ts'
 import type { RunResult } from '../../engine/verdict.ts'
 import type { FaultSite } from '../../search/systematic/fault-points.ts'
-import type { ParsedModelTest } from '../options/test-options.ts'
+import { NO_CHECK, type ParsedModelTest } from '../options/test-options.ts'
 import { listActiveKeys, type PlannedPath } from '../paths/path.ts'
 import type { LoggedStep, StepLog } from '../steps/step-log.ts'
 
@@ -69,6 +69,7 @@ export interface PathRun {
 export interface StateCondition {
   /** The key in the test's `states`. */
   readonly key: string
+  readonly isPlaceholder: boolean
   readonly evaluate: () => unknown
   readonly wait: WaitOptions
 }
@@ -94,6 +95,7 @@ export function listConditions(test: ParsedModelTest, system: unknown, snapshot:
   const state = withCheckedMatches(snapshot)
   return selectActive(test.states, state).map(([key, { condition, within, stableFor }]) => ({
     key,
+    isPlaceholder: condition === NO_CHECK,
     evaluate: () => condition(system, state),
     wait: { within: within ?? test.within, stableFor: stableFor ?? test.stableFor },
   }))

@@ -93,6 +93,7 @@ test.each<[string, Overrides, string, string]>([
   ['fails at a fault point of an actor', WITH_ACTOR, 'failed', 'start,run,run,search,judge'],
   ['has fault points', WITH_POINTS, 'passed', 'start,run,run,search,search,search,judge'],
   ['passes', {}, 'passed', 'start,run,run,judge'],
+  ['has a void check', { always: { constant: () => MODEL.stableFor === 0 } }, 'inconclusive', 'start,run,run,judge'],
   ['fails', BROKEN, 'failed', 'start,run,run,judge'],
   ['survives faults', FAULTS, 'passed', 'start,run,run,search,search,search,judge'],
   ['fails under faults', FRAGILE, 'failed', 'start,run,run,search,judge'],

@@ -118,7 +118,7 @@ test('a scenario passes only if it checks something', async () => {
       code: 2,
       out: expect.stringMatching(/checks nothing.*but not node:assert.*\nINCONCLUSIVE/),
     })
-  expect((await check(writeScenario('inline', 's.runUntil(() => true); s.assert(1)'))).out).toMatch(
+  expect((await check(writeScenario('inline', 's.runUntil((c) => c.now > 0); s.assert(1)'))).out).toMatch(
     /PASS .*assertions, waits/,
   )
 })

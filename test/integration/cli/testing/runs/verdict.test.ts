@@ -142,7 +142,7 @@ test('a replay judges the present code', async () => {
 })
 
 test('the replay of a sometimes that no run made true repeats the search', async () => {
-  const check = "s.runUntil(() => true); s.sometimes('reached', (c) => c.system.seed === SEED)"
+  const check = "s.runUntil((c) => c.now > 0); s.sometimes('reached', (c) => c.system.seed === SEED)"
   const writeReached = (seed: number) =>
     write(
       `reached-${seed}.ts`,

@@ -175,7 +175,8 @@ describe('a subscriber', () => {
 })
 
 describe('what an always cannot see', () => {
-  const listWarnings = (body: ScenarioBody) => runBody(body, SHORT).warnings.map(({ id }) => id)
+  const listWarnings = (body: ScenarioBody) =>
+    runBody(body, { ...SHORT, warnings: { '*': 'warn' } }).warnings.map(({ id }) => id)
 
   test.each([
     ['claimingPods', ['unseen-state:x']],
@@ -255,7 +256,7 @@ describe('an eventually that reads a stopped actor', () => {
     ['has another value than a running actor', (a, b) => [a, b].some((each) => each().value === 'busy'), false],
     ['is replaced by a running actor', (a, b) => a().matches('busy') || b().matches('busy'), false],
   ])('that %s', (_, condition, isWarned) => {
-    const { status, warnings } = runBody(
+    const { status, inconclusive } = runBody(
       (s) => {
         const stopped = s.spawn(worker, { host: 'node-1' })
         const running = s.spawn(worker, { host: 'cp-1' })
@@ -270,8 +271,8 @@ describe('an eventually that reads a stopped actor', () => {
       },
       { stableFor: '1s', lookAhead: 0 },
     )
-    expect(status).toBe('passed')
-    expect(warnings.map(({ id }) => id)).toEqual(isWarned ? ['stopped-actor:x'] : [])
+    expect(status).toBe(isWarned ? 'inconclusive' : 'passed')
+    expect(inconclusive.map(({ id }) => id)).toEqual(isWarned ? ['stopped-actor:x'] : [])
   })
 
   test('gets no warning if the actor restarts within the window, and the condition still holds', () => {

@@ -20,8 +20,11 @@ deployed.apply(webDeployment())
 deployed.runUntil((c) => c.deployment('web').available)
 export const START_MS = deployed.now
 
+/** Tests of the engine steer a condition with a variable or a constant, which is meant. */
+const DEFAULTS = { warnings: { 'constant-condition': 'warn' } } as const
+
 export const runBody = (body: ScenarioBody, options: RunScenarioOptions = {}) =>
-  executeScenario(scenario('test', {}, body), { cluster: deployed.fork(), ...options })
+  executeScenario(scenario('test', {}, body, DEFAULTS), { cluster: deployed.fork(), ...options })
 
 /** Simulated seconds since the start of the body. */
 export const getSeconds = ({ now }: { readonly now: number }): number => roundToMicroseconds(now - START_MS) / 1_000

@@ -252,8 +252,8 @@ test('results are deeply frozen', () => {
 })
 
 describe('the warning of totals', () => {
-  const hasWarning = ({ warnings }: Verdict): boolean =>
-    warnings.some(({ message }) => message.includes('true at once'))
+  const hasWarning = ({ inconclusive, warnings }: Verdict): boolean =>
+    [...inconclusive, ...warnings].some(({ message }) => message.includes('true at once'))
 
   test.each<[string, boolean, (requests: Traffic, cluster: Cluster) => boolean]>([
     ['succeeded', true, (requests) => requests.succeeded > 0],
@@ -268,7 +268,7 @@ describe('the warning of totals', () => {
       scale(cluster, 2)
       eventually('web serves', (c) => condition(requests, c))
     })
-    expect([verdict.status, hasWarning(verdict)]).toEqual(['passed', expected])
+    expect([verdict.status, hasWarning(verdict)]).toEqual([expected ? 'inconclusive' : 'passed', expected])
   })
 
   test('spares traffic that started after the last command', () => {
@@ -301,14 +301,15 @@ test.each<[string, (context: ScenarioContext, end: () => void) => unknown, strin
   ['nothing follows', () => undefined, []],
   ['it is ended before the action', ({ cluster }, end) => [end(), scale(cluster, 2), cluster.waitForReady()], []],
 ])('an always whose traffic has stopped, when %s', (_, goOn, ids) => {
-  const { status, warnings } = play((context) => {
+  const { inconclusive, warnings, failures } = play((context) => {
     const requests = startTraffic(context.cluster)
     const { stop } = context.always('serves', () => requests.last('5s').failed === 0)
     requests.stop()
     context.run('10s')
     goOn(context, stop)
   })
-  expect([status, warnings.map(({ id }) => id)]).toEqual(['passed', ids])
+  expect([...failures, ...warnings]).toEqual([])
+  expect(inconclusive.map(({ id }) => id)).toEqual(ids)
 })
 
 test('an always that gets its first data only after an action has no warning', () => {

@@ -7,7 +7,11 @@ import { type CheckScenarioOptions, checkScenario, createSeedStrategy } from '#r
 const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } } as const
 
 const check = (body: ScenarioBody, options: CheckScenarioOptions, nodes = 0) =>
-  checkScenario(scenario('test', { nodes }, body), { stableFor: 0, ...options })
+  checkScenario(scenario('test', { nodes }, body), {
+    stableFor: 0,
+    warnings: { 'constant-condition': 'warn' },
+    ...options,
+  })
 
 test('seeds are consecutive, and the first failure ends the search', () => {
   const seeds = new Set<number>()

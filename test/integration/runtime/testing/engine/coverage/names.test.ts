@@ -226,7 +226,7 @@ test('a scripted request fault must fire', () => {
   expect(runWithFault('b').inconclusive[0]?.message).toContain('never fired')
 })
 
-test('a scripted trigger must fire, but a crash of a process that is down only warns', () => {
+test("a scripted trigger must fire, and a crash of a process that is down has a warning's ID", () => {
   const runCrash = (start?: { request: { resource: string } }) =>
     runQuickly((s) => {
       s.faults.powerOff('node-1')
@@ -234,7 +234,7 @@ test('a scripted trigger must fire, but a crash of a process that is down only w
       s.assert(true)
     })
   expect(runCrash({ request: { resource: 'jobs' } }).status).toBe('inconclusive')
-  expect(runCrash()).toMatchObject({ status: 'passed', warnings: [{ kind: 'name' }] })
+  expect(runCrash()).toMatchObject({ status: 'inconclusive', inconclusive: [{ id: 'unfired-fault' }] })
 })
 
 const runWithOptions = (options: ClusterOptions, manifest: string) =>
@@ -281,9 +281,9 @@ test('an unused container profile warns', () => {
       { property: 'profile nginx other' },
     ],
   })
-  expect(runWithOptions({ images }, webDeployment('command: [serve]')).warnings).toContainEqual(
-    expect.objectContaining({ message: 'The `images` entry ngnix matched no container. Did you mean nginx?' }),
-  )
+  expect(runWithOptions({ images }, webDeployment('command: [serve]')).inconclusive).toMatchObject([
+    { message: expect.stringContaining('The `images` entry ngnix matched no container. Did you mean nginx?') },
+  ])
 })
 
 test('a container profile is used if a pod template names its image', () => {

@@ -56,10 +56,10 @@ test.each<[string, (client: ControllerClient) => unknown, string]>([
     (client) => [client.create(configMap('log')), client.apply(configMap('Not_Valid'))],
     'is invalid',
   ],
-])('a fromClient function that always fails with %s gets a warning', (_, call, error) => {
+])('a fromClient function that always fails with %s is inconclusive', (_, call, error) => {
   const verdict = judge([runCall(call)])
-  expect(verdict).toMatchObject({ status: 'passed', warnings: [{ id: 'failing-code' }] })
-  expect(verdict.warnings[0]?.message).toMatch(
+  expect(verdict).toMatchObject({ status: 'inconclusive', inconclusive: [{ id: 'failing-code' }] })
+  expect(verdict.inconclusive[0]?.message).toMatch(
     new RegExp(`^Every call of "sweep" by the actor sweeper failed.*${error}`),
   )
 })
@@ -101,7 +101,7 @@ test('one success is enough, even in another run', () => {
 test('a function without a name is named after its state', () => {
   const invoke = { src: fromClient(throwOwnError), onError: 'idle' }
   const machine = createMachine({ id: 'once', initial: 'calling', states: { calling: { invoke }, idle: {} } })
-  expect(judge([runActor(machine)]).warnings[0]?.message).toContain('once.calling')
+  expect(judge([runActor(machine)]).inconclusive[0]?.message).toContain('once.calling')
 })
 
 test.each([
@@ -114,5 +114,6 @@ test.each([
   ['create token absent', []],
   ['wait configmap/present --for=delete --timeout=0', []],
 ])('runKubectl that always fails to %s gets the warnings %j', (line, ids) => {
-  expect(judge([runActor(createSweeper(runKubectl, line))]).warnings.map(({ id }) => id)).toEqual(ids)
+  const { inconclusive, warnings } = judge([runActor(createSweeper(runKubectl, line))])
+  expect([...inconclusive, ...warnings].map(({ id }) => id)).toEqual(ids)
 })

@@ -206,12 +206,12 @@ describe('an ordinary error', () => {
     if (times-- > 0) throw new Error('not yet')
   }
 
-  test('in reconcile is retried, and warns only if no reconcile returned', () => {
+  test('in reconcile is retried, and is inconclusive only if no reconcile returned', () => {
     expect(runController(throwTimes(3))).toMatchObject({ status: 'passed', warnings: [] })
     expect(runController(() => ({ requeue: true }))).toMatchObject({ status: 'passed', warnings: [] })
     expect(runController(throwTimes(Infinity))).toMatchObject({
-      status: 'passed',
-      warnings: [{ message: 'Every reconcile of the thing controller threw: not yet' }],
+      status: 'inconclusive',
+      inconclusive: [{ message: expect.stringContaining('Every reconcile of the thing controller threw: not yet') }],
     })
   })
 

@@ -164,7 +164,8 @@ describe('the warning of an early assertion', () => {
       },
     ],
   ])('says that %s', (text, body) => {
-    expect(report(body)).toMatch(new RegExp(`^WARN .* too early: ${text}.*\n.*\n  Fix: .*eventually.*always[^\n]*$`))
+    const printed = report(body, healthy, { warnings: { ...warnings, 'early-assertion': 'warn' } })
+    expect(printed).toMatch(new RegExp(`^WARN .* too early: ${text}.*\n.*\n  Fix: .*eventually.*always[^\n]*$`))
   })
 
   test.each<[string, Body]>([
@@ -244,7 +245,7 @@ describe('the warning of an early assertion', () => {
     const verdict = checkScenario(tested, { seeds: 3, faults: 'none' })
     const forks = fork.mock.calls.length
     fork.mockRestore()
-    expect(verdict).toMatchObject({ status: 'passed', warnings: [{ property: 'early assertion' }] })
+    expect(verdict).toMatchObject({ status: 'inconclusive', inconclusive: [{ id: 'early-assertion' }] })
     // The other fork looks for a late crash.
     expect(forks).toBe(2)
   })
@@ -318,9 +319,9 @@ describe('a model', () => {
 
   test('warns of an early assertion, unless conditions have held for a window', async () => {
     const assertions = { '*': hasOneReplica }
-    expect(await reportModel({ assertions })).toMatch(/^WARN .*too early/)
+    expect(await reportModel({ assertions })).toMatch(/^INCONCLUSIVE .*too early/)
     const states = { two: { condition: (c: Cluster) => c.exists('deploy', 'web'), stableFor: 0 } }
-    expect(await reportModel({ assertions, states })).toMatch(/^WARN .*too early/)
+    expect(await reportModel({ assertions, states })).toMatch(/^INCONCLUSIVE .*too early/)
     const fork = vi.spyOn(RunHistory.prototype, 'forkUnobserved')
     onTestFinished(() => fork.mockRestore())
     const isAvailable = (c: Cluster): void => expect(c.deployment('web').available).toBe(true)

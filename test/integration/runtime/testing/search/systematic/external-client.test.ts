@@ -65,7 +65,7 @@ function startOperator(cluster: Cluster, log: string[]): void {
 }
 
 const mirror = scenario('mirror', {}, ({ apply, run, always }) => {
-  always('the test checks something', () => true)
+  always('the test checks something', (c) => c.exists('namespace/default'))
   apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'db', labels: { app: 'db' } } })
   run('1s')
 })
