@@ -109,3 +109,21 @@ test('a scenario follows its edits, even into a model that has only a context', 
   await page.locator('.canvas .mark-covered').waitFor()
   expect(await page.locator('.canvas .uncovered').count()).toBe(0)
 })
+
+const TANGLED_MODEL = `import { testModel } from 'kube-orrery/vitest'
+import { createMachine } from 'xstate'
+const names = Array.from({ length: 21 }, (_, i) => 's' + i)
+const listExits = (from) => names.filter((to) => to !== from).map((to) => [from + to, to])
+const byName = (create) => Object.fromEntries(names.map((name) => [name, create(name)]))
+testModel({
+  machine: createMachine({ id: 'tangle', initial: 's0', states: byName((name) => ({ on: Object.fromEntries(listExits(name)) })) }),
+  setup: () => ({ at: 's0' }),
+  events: Object.fromEntries(names.flatMap(listExits).map(([event, to]) => [event, (system) => { system.at = to }])),
+  states: byName((name) => (system) => system.at === name),
+})`
+
+test('a chart with too many arrows gives way to a message', OPTIONS, async (context) => {
+  const { page } = await open(context, TANGLED_MODEL)
+  await poll(() => page.locator('.model-chart .canvas').textContent()).toContain('the number of arrows in a drawing')
+  await clickEvent(page, 's0s20', 1)
+})
