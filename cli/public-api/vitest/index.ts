@@ -15,7 +15,7 @@ import { enableHelm } from '../../helm/program.ts'
 import { enableKubectlFiles } from '../../input/kubectl-files.ts'
 import { showProgress } from '../../output/progress.ts'
 import { enableSimulationNotice } from '../../testing/real-cluster/simulation-notice.ts'
-import { withFilteredMessages } from './filter.ts'
+import { filterPlainTests, withFilteredMessages } from './filter.ts'
 import { type ClusterMatchers, matchers } from './matchers.ts'
 import { testModelWithReports } from './model-test.ts'
 import { adaptToContain } from './to-contain.ts'
@@ -48,6 +48,7 @@ export function testModel<M extends AnyStateMachine, S = Cluster>(options: TestM
 
 expect.extend(withFilteredMessages(matchers))
 adaptToContain()
+filterPlainTests()
 showProgress()
 enableKubectlFiles()
 enableHelm()

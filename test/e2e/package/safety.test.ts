@@ -124,7 +124,7 @@ test('run --from starts from a dump of a healthy cluster, and ignores a config f
   expect(result.status).toBe(0)
 })
 
-test('vitest prints no Secret value for a failed scenario or matcher', () => {
+test('vitest prints no Secret value for a failed scenario, matcher or plain assertion', () => {
   const source = `import { createCluster } from 'kube-orrery'
 import { scenarioTest } from 'kube-orrery/vitest'
 import { expect, test } from 'vitest'
@@ -138,6 +138,10 @@ test('matcher', () => {
   const cluster = createCluster({ apiOnly: true })
   cluster.apply(secret)
   expect(cluster).toHaveEvent('about ' + password)
+})
+test('plain assertion', { retry: 1 }, () => {
+  createCluster({ apiOnly: true }).apply(secret)
+  expect({ key: password }).toMatchObject({ key: 1 })
 })`
   const cwd = createFolder({ 'leak.test.ts': source })
   const { stdout, stderr } = spawnSync(join(project, 'node_modules/.bin/vitest'), ['run'], {
@@ -146,7 +150,7 @@ test('matcher', () => {
     encoding: 'utf8',
   })
   const output = stripVTControlCharacters(stdout + stderr)
-  expect(output).toMatch(/login with <redacted>.*about <redacted>/s)
+  expect(output).toMatch(/login with <redacted>.*about <redacted>.*key: '<redacted>'/s)
   expect(output).not.toContain('canary-value')
 })
 
