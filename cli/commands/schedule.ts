@@ -127,7 +127,7 @@ function loadSchedulerProfiles(options: ResolvedClusterOptions, file: string | u
 function readYaml(file: string): unknown {
   const text = readTextFile(file)
   try {
-    return parseYamlInput(text, { version: '1.1' })
+    return parseYamlInput(text)
   } catch (error) {
     throw new InvalidInputError(`${file}: ${getErrorMessage(error)}`)
   }

@@ -250,7 +250,8 @@ export function listMissingDependencies(chart: string): string[] {
 /** Reads the dependencies of a `Chart.yaml`, with their lines. */
 function listDependencies(file: string) {
   const lineCounter = new LineCounter()
-  const list = isFile(file) && parseYamlDocument(readDecodedFile(file), { lineCounter }).get('dependencies')
+  const list =
+    isFile(file) && parseYamlDocument(readDecodedFile(file), { dialect: 'strings', lineCounter }).get('dependencies')
   return (isSeq(list) ? list.items : []).filter(isMap).map((node) => ({
     name: getYamlString(node, 'name'),
     alias: getYamlString(node, 'alias'),

@@ -15,7 +15,7 @@ export function readAcceptedFindings(file: string | undefined): readonly Accepte
   if (file === undefined) return undefined
   const text = readTextFile(file)
   try {
-    const entries: unknown = parseYamlInput(text) ?? []
+    const entries: unknown = parseYamlInput(text, { dialect: 'config' }) ?? []
     registerUntrustedText(entries)
     return parseOptions(acceptedFindingsSchema, entries)
   } catch (error) {

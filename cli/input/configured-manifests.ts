@@ -129,11 +129,7 @@ function resolvePath(config: ConfigFile, key: OptionPath, written: string): stri
 function resolveManifests(config: ConfigFile, key: OptionPath, written: string): string {
   const path = resolvePath(config, key, written)
   if (isFile(path) && !isManifestPath(path))
-    refuse(
-      config,
-      key,
-      `${written} is not a manifest (.yaml, .yml, .json), a folder or a chart. Name a test on the command line.`,
-    )
+    refuse(config, key, `${written} is not a manifest, a folder or a chart. Name a test on the command line.`)
   // Any other folder is searched for charts. A chart or a kustomization around the checkout is not the checkout's work.
   const isRenderedAsWhole = isFile(join(path, 'Chart.yaml')) || findKustomization(path) !== undefined
   if (!isRenderedAsWhole && enclosesCheckout(config, realpathSync(path)))

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { type Document, isMap, isSeq } from 'yaml'
 import { isRecord } from '#base/collections/records'
 import { parseYamlDocument } from '#base/encoding/go-yaml'
-import { QUIET_YAML_OPTIONS, requireValidYaml } from '#base/encoding/syntax-errors'
+import { requireValidYaml } from '#base/encoding/syntax-errors'
 import { InvalidInputError } from '../common/errors.ts'
 import { updateOwnerOnlyFile } from '../output/private-file.ts'
 import type { ClusterCertificates, PemCertificateAndKey } from './certificates.ts'
@@ -116,7 +116,7 @@ function loadKubeconfig(file: string): Config {
 
 function parseKubeconfig(file: string, content: string): { readonly document: Document; readonly config: Config } {
   try {
-    const document = parseYamlDocument(content, { ...QUIET_YAML_OPTIONS, merge: true })
+    const document = parseYamlDocument(content, { dialect: 'config' })
     requireValidYaml(document, content)
     const config: unknown = document.toJS() ?? {}
     if (
@@ -128,6 +128,8 @@ function parseKubeconfig(file: string, content: string): { readonly document: Do
       const entries = config[section] ?? []
       if (!Array.isArray(entries) || !entries.every(isRecord)) throw new Error(`${section} must be a list of objects`)
     }
+    // The file keeps its aliases when it is written again.
+    document.contents = document.written
     return { document, config }
   } catch (error) {
     throw new InvalidInputError(

@@ -2,6 +2,7 @@
 
 import { createThreeWayJsonMergePatch } from '#api/patch/merge'
 import { createThreeWayStrategicPatch } from '#api/patch/strategic-diff'
+import { omitNestedFields } from '#api/schema/omit-fields'
 import { findResourceByName } from '#api/schema/schema'
 import { getNewestApiProfile } from '#api/versions/profile'
 import { isRecord, type JsonObject } from '#base/collections/records'
@@ -62,3 +63,7 @@ function parseLastApplied({ metadata }: ApiObject): JsonObject {
   const value: unknown = JSON.parse(text)
   return isRecord(value) ? value : {}
 }
+
+/** kubectl and Helm create an object without its version (`Helper.Create`), so the output of `get` can be applied. */
+export const withoutResourceVersion = (object: ApiObject): ApiObject =>
+  omitNestedFields(object, 'metadata', 'resourceVersion')

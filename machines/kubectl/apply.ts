@@ -22,6 +22,7 @@ import {
   getBuiltInResourceInfo,
   LAST_APPLIED_ANNOTATION,
   withLastAppliedAnnotation,
+  withoutResourceVersion,
 } from './apply-patch.ts'
 import { formatObject } from './formats.ts'
 import {
@@ -75,7 +76,7 @@ export const kubectlApplyMachine = setup({
       ...appendOutput(context, { stderr: formatMissingAnnotationWarning(context, object) }),
     })),
     'create object': effect((context) => {
-      const object = withLastAppliedAnnotation(requireCurrentManifest(context))
+      const object = withoutResourceVersion(withLastAppliedAnnotation(requireCurrentManifest(context)))
       return sendWrite(context, buildCreateRequest(context.user, getTarget(context), object))
     }),
     'patch object': effect((context) => {

@@ -216,7 +216,7 @@ export const listTextSecrets = (text: string): ApiObject[] =>
 /** Parses a manifest or a patch. Returns undefined if it is invalid. */
 export function tryParse(text: string): unknown {
   // Serializing rejects an alias that contains itself. The command reports a syntax error, which quotes nothing.
-  return tryCall(() => JSON.parse(isJson(text) ? text : JSON.stringify(parseYamlInput(text, { version: '1.1' }))))
+  return tryCall(() => JSON.parse(isJson(text) ? text : JSON.stringify(parseYamlInput(text))))
 }
 
 function listManifestSecrets(manifest: unknown): ApiObject[] {

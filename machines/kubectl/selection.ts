@@ -197,6 +197,7 @@ export function* readManifests(session: Session): Steps<(ManifestObject & { read
   if (manifests.length === 0 && session.name !== 'replace')
     throw new CommandError(`no objects passed to ${session.name}`)
   return manifests.flatMap(({ resource, object, writtenVersion, source }) => {
+    if (source?.warning !== undefined) session.warn(source.warning)
     const { namespace = session.namespace } = object.metadata
     if (session.flags.namespace && namespace !== session.namespace)
       throw new CommandError(

@@ -2,7 +2,6 @@
 import { posix } from 'node:path'
 import { isRecord } from '#base/collections/records'
 import { parseYamlDocument } from '#base/encoding/go-yaml'
-import { QUIET_YAML_OPTIONS } from '#base/encoding/syntax-errors'
 
 export interface ChartValue {
   readonly path: readonly string[]
@@ -16,14 +15,10 @@ const VALUE_REFERENCE = /\.Values((?:\.\w+)+)/g
 /** Limits the recursion into Helm values, because YAML aliases can form a cycle. */
 const MAX_VALUES_DEPTH = 8
 
-/** Returns undefined for invalid YAML. Templates often repeat a key, and Helm accepts that. */
+/** Returns undefined for invalid YAML. */
 export function parseLeniently(text: string): unknown {
-  try {
-    const document = parseYamlDocument(text, { ...QUIET_YAML_OPTIONS, version: '1.1', merge: true, uniqueKeys: false })
-    return document.errors.length > 0 ? undefined : document.toJS()
-  } catch {
-    return undefined
-  }
+  const document = parseYamlDocument(text)
+  return document.errors.length > 0 ? undefined : document.toJS()
 }
 
 interface ChartMetadata {

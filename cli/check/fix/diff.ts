@@ -11,10 +11,11 @@ const CONTEXT_SIZES = [3, 1, 0]
 /** Returns the first and last line of each Secret, counted from 1. */
 function listSecretLines(text: string): { readonly first: number; readonly last: number }[] {
   const ranges: { first: number; last: number }[] = []
-  for (const document of parseEditableYaml(text))
-    visit(document, {
+  // A merge key may give an object its kind, and a repeated key may hide an object.
+  for (const root of parseEditableYaml(text).flatMap(({ contents, written }) => [contents, written]))
+    visit(root, {
       Map(_key, map) {
-        if (map.get('kind') !== 'Secret') return
+        if (map.get('kind') !== 'Secret' && map.get('kind') !== 'SecretList') return
         const [start, end] = map.range ?? []
         ranges.push({
           first: text.slice(0, start).split('\n').length,

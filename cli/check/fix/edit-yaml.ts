@@ -17,9 +17,9 @@ import {
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
 import { isRecord, type JsonObject } from '#base/collections/records'
-import { parseYamlDocuments } from '#base/encoding/go-yaml'
-import { withExactYamlIntegers } from '#base/encoding/int64'
+import { parseYamlDocuments, type YamlDocument } from '#base/encoding/go-yaml'
 import { isJson } from '#base/encoding/json'
+import { YamlRefusalError } from '#base/encoding/yaml/errors'
 
 /** The text cannot be changed safely. The message says why. */
 export class UnsafeEditError extends Error {
@@ -39,8 +39,8 @@ const MAX_EDITS_PER_DOCUMENT = 500
 const QUOTE_STYLES = ['QUOTE_SINGLE', 'QUOTE_DOUBLE'] as const
 const OUTPUT_OPTIONS = { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false, blockQuote: false } as const
 
-export const parseEditableYaml = (text: string): readonly Document.Parsed[] =>
-  parseYamlDocuments(text, { version: '1.1', merge: true, customTags: withExactYamlIntegers, keepSourceTokens: true })
+export const parseEditableYaml = (text: string): readonly YamlDocument[] =>
+  parseYamlDocuments(text, { keepSourceTokens: true })
 
 const getStart = (node: unknown): number => (node as Node).range?.[0] ?? 0
 
@@ -88,7 +88,7 @@ class YamlEditor {
   private editMap(map: YAMLMap, current: JsonObject, wanted: JsonObject): Splice[] {
     const keys = [...Object.keys(wanted), ...Object.keys(current)]
     const key = keys.find((each) => !deepEqual(getOwnProperty(current, each), getOwnProperty(wanted, each))) ?? ''
-    const index = map.items.findIndex((pair) => isScalar(pair.key) && String(pair.key.value) === key)
+    const index = map.items.findLastIndex((pair) => isScalar(pair.key) && String(pair.key.value) === key)
     const value = getOwnProperty(wanted, key)
     const node = map.items[index]?.value
     if (value === undefined && index < 0) throw new UnsafeEditError(`${key} is shared through a YAML anchor`)
@@ -215,24 +215,24 @@ function editDocument(original: string, wanted: unknown): string {
   let text = original
   for (let i = 0; i < MAX_EDITS_PER_DOCUMENT; i++) {
     const [document] = parseEditableYaml(text)
-    if (!document?.contents || document.errors.length > 0) break
-    const current = toValue(document)
+    if (document !== undefined) requireAnchors(document)
+    if (!document?.written || document.errors.length > 0) break
+    const current: unknown = document.toJS()
     if (deepEqual(current, wanted)) return text
     for (const [start, end, replacement] of new YamlEditor(text)
-      .findEdit(document.contents, current, wanted)
+      .findEdit(document.written, current, wanted)
       .toReversed())
       text = text.slice(0, start) + replacement + text.slice(end)
   }
   throw new UnsafeEditError('the edit cannot preserve the formatting of the file')
 }
 
-function toValue(document: Document): unknown {
-  try {
-    return document.toJS()
-  } catch {
+function requireAnchors({ errors }: Document): void {
+  if (errors.some((error) => error instanceof YamlRefusalError && error.reason === 'unknown-anchor'))
     throw new UnsafeEditError('a YAML anchor that is in use would be removed')
-  }
 }
+
+const toValue = (document: Document): unknown => document.toJS()
 
 /**
  * Gives one document of a text another value, and checks by parsing that nothing else has changed.

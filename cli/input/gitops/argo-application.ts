@@ -5,7 +5,6 @@ import validRange from 'semver/ranges/valid.js'
 import * as v from 'valibot'
 import { applyJsonMergePatch } from '#api/patch/merge'
 import { parseYamlDocument } from '#base/encoding/go-yaml'
-import { QUIET_YAML_OPTIONS } from '#base/encoding/syntax-errors'
 import { matchesWildcard } from '#base/wildcard'
 import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../../common/errors.ts'
@@ -199,7 +198,7 @@ function resolveSource(declared: Source, application: Definition, context: Rende
   const names = ['', `-${application.name}`, `-${application.namespace}_${application.name}`]
   const files = names.map((name) => join(folder.path, `.argocd-source${name}.yaml`)).filter((file) => existsSync(file))
   const source = files.reduce((previous, file) => {
-    const document = parseYamlDocument(readRepositoryFile(folder.root, file), { ...QUIET_YAML_OPTIONS, version: '1.1' })
+    const document = parseYamlDocument(readRepositoryFile(folder.root, file))
     const merged = document.errors.length === 0 && applyJsonMergePatch(previous, document.toJS() ?? {})
     const { success, output } = v.safeParse(sourceSchema, merged && 'value' in merged && merged.value)
     if (!success) throw new InvalidInputError(`${file}: expected YAML with the helm or kustomize fields of a source`)

@@ -3,8 +3,6 @@
 import * as v from 'valibot'
 import { LineCounter } from 'yaml'
 import { parseYamlDocuments } from '#base/encoding/go-yaml'
-import { withExactYamlIntegers } from '#base/encoding/int64'
-import { QUIET_YAML_OPTIONS } from '#base/encoding/syntax-errors'
 import type { ManifestText } from '#manifests/manifests'
 import { getYamlNodeOffset } from '#manifests/problems'
 import { InvalidInputError } from '../../common/errors.ts'
@@ -62,20 +60,9 @@ export function readDefinitions(input: ManifestText, defaultNamespace = 'default
     registerManifestWithFilter(definition.object)
     return [definition]
   }
-  try {
-    return parseYamlDocuments(input.text, {
-      ...QUIET_YAML_OPTIONS,
-      version: '1.1',
-      merge: true,
-      uniqueKeys: false,
-      customTags: withExactYamlIntegers,
-      lineCounter,
-    }).flatMap((document) =>
-      document.errors.length > 0 ? [] : toDefinition(document.toJS(), getYamlNodeOffset(document.contents)),
-    )
-  } catch {
-    return []
-  }
+  return parseYamlDocuments(input.text, { lineCounter }).flatMap((document) =>
+    document.errors.length > 0 ? [] : toDefinition(document.toJS(), getYamlNodeOffset(document.contents)),
+  )
 }
 
 /** @throws {InvalidInputError} When a field that rendering needs is missing or has the wrong type. */

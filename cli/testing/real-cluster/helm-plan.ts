@@ -45,7 +45,7 @@ export function checkHelmPlan(
 }
 
 function parseObjects(text: string): ApiObject[] {
-  return parseYamlDocuments(text, { uniqueKeys: false, merge: true, logLevel: 'silent' }).flatMap((document) => {
+  return parseYamlDocuments(text).flatMap((document) => {
     const value = readDocument(document)
     if (value !== undefined) return listItems(value)
     // Helm's parser accepts some malformed YAML, which would then reach the cluster unchecked.

@@ -4,7 +4,7 @@
  * `namespace: "orrery-3f9a01c2de"`. rename.ts decides which strings change, and this file edits them in the text.
  */
 import { type Document, isAlias, isMap, isScalar, isSeq } from 'yaml'
-import { tryCall } from '#actor-model/base/try-call'
+import { mapValues } from '#actor-model/base/collections'
 import { isRecord } from '#base/collections/records'
 import { parseYamlDocuments } from '#base/encoding/go-yaml'
 import type { NamespaceNames } from './protocol.ts'
@@ -24,10 +24,10 @@ interface Edit {
  * @throws {RealClusterError} When an object is in another namespace.
  */
 export function renameInYaml(text: string, names: NamespaceNames): string {
-  const edits = parseYamlDocuments(text, { uniqueKeys: false, logLevel: 'silent' }).flatMap((document) => {
+  const edits = parseYamlDocuments(text).flatMap((document) => {
     const value = readDocument(document)
     checkNamespaces(value, names.alias)
-    return listEdits(document.contents, renameInValue(value, names), names)
+    return listEdits(document.written, renameInValue(value, names), names)
   })
   let result = text
   for (const { start, end, value } of edits.reverse()) {
@@ -40,9 +40,7 @@ export function renameInYaml(text: string, names: NamespaceNames): string {
 
 /** Returns undefined for a malformed document. */
 export function readDocument(document: Document): unknown {
-  if (document.errors.length > 0) return undefined
-  // This throws if an alias is unknown or circular.
-  return tryCall(() => JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 }))))
+  return document.errors.length > 0 ? undefined : document.toJS()
 }
 
 /** The server would refuse such an object too, but only after kubectl has applied the others. */
@@ -60,7 +58,13 @@ function checkNamespaces(value: unknown, alias: string): void {
 function listEdits(node: unknown, value: unknown, names: NamespaceNames): Edit[] {
   if (isSeq(node) && Array.isArray(value)) return node.items.flatMap((item, i) => listEdits(item, value[i], names))
   if (isMap(node) && isRecord(value))
-    return node.items.flatMap((pair) => listEdits(pair.value, value[String(pair.key)], names))
+    return node.items.flatMap((pair) => {
+      const key = String(pair.key)
+      if (key !== '<<' || key in value) return listEdits(pair.value, value[key], names)
+      const mergedMaps = isSeq(pair.value) ? pair.value.items : [pair.value]
+      const inherited = mapValues(value, (child, name) => (node.has(name) ? undefined : child))
+      return mergedMaps.flatMap((merged) => listEdits(merged, inherited, names))
+    })
   if (typeof value !== 'string' || !(isAlias(node) || isScalar(node)) || !node.range) return []
   if (isScalar(node) && (typeof node.value !== 'string' || node.value === value)) return []
   // An alias and its anchor may be renamed differently, so an alias that is concerned is written out.

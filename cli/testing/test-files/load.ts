@@ -1,6 +1,5 @@
 /** Loads the manifests, manifest folders and scenario modules named on the command line. */
 
-import { extname } from 'node:path'
 import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
 import type { Scenario } from '#runtime/testing/scenario/scenario'
@@ -13,8 +12,6 @@ import { toProgramReferences } from '../../input/programs.ts'
 import { listPathScenarios, type PathScenario } from './model-scenarios.ts'
 import { createNameNumbering } from './tasks.ts'
 import { type DeclaredTest, loadTestFile } from './test-file.ts'
-
-const SCENARIO_EXTENSIONS = new Set(['.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '.tsx', '.jsx'])
 
 /** The manifests and scenarios found at the paths on a command line. */
 export interface LoadedInputFiles extends ManifestInput {
@@ -58,9 +55,6 @@ export async function loadInputFiles(
 ): Promise<LoadedInputFiles> {
   const roots = expandInputPaths(paths)
   const scenarioFiles = [...roots.keys()].filter((file) => !isManifestPath(file))
-  for (const file of scenarioFiles)
-    if (!SCENARIO_EXTENSIONS.has(extname(file)))
-      throw new InvalidInputError(`${file}: neither a manifest (.yaml, .yml, .json) nor a scenario (.ts, .js)`)
   const manifestRoots = new Map([...roots].filter(([file]) => isManifestPath(file)))
   const scenarios: LoadedScenario[] = []
   for (const file of scenarioFiles)

@@ -19,6 +19,9 @@ export const LIMITS = {
   totalObjects: { name: 'objects in all manifests', max: 50_000 },
   storedObjects: { name: 'objects of one kind in a cluster', max: 50_000 },
   nesting: { name: 'levels of nesting', max: 256 },
+  // go-yaml limits each document alone, and counts no characters.
+  aliasedValues: { name: 'values that aliases repeat', max: 2_000_000 },
+  aliasedSize: { name: 'size of the text that aliases repeat', max: 30 * MIB, isSize: true },
   // A string of V8 holds just under 512 MiB, so no release can have written a larger file.
   recordingSize: { name: 'size of a recording', max: 512 * MIB, isSize: true },
   tokenSize: { name: 'size of an unpacked token', max: 256 * MIB, isSize: true },

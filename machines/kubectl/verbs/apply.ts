@@ -8,7 +8,7 @@ import { isNotFound } from '#client/errors'
 import { isSuccessResponse } from '#client/requests'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import { LAST_APPLIED_ANNOTATION, withLastAppliedAnnotation } from '../apply-patch.ts'
+import { LAST_APPLIED_ANNOTATION, withLastAppliedAnnotation, withoutResourceVersion } from '../apply-patch.ts'
 import { printResult } from '../printing.ts'
 import { parseSelector, type Target, toRequestFields } from '../selection.ts'
 import { CommandError, type Session, type Steps, toNotSimulated } from '../session.ts'
@@ -114,11 +114,11 @@ function* deleteAndCreate(session: Session, target: Target, original: ApiObject,
   yield* deleteInBackground(session, target)
   if (!(yield* waitForDeletion(session, target))) return
   try {
-    yield* createObject(session, target.info, removeResourceVersion(replacement), 'configured')
+    yield* createObject(session, target.info, replacement, 'configured')
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
     session.fail(error)
-    yield* session.request({ verb: 'create', ...toRequestFields(target), body: removeResourceVersion(original) })
+    yield* session.request({ verb: 'create', ...toRequestFields(target), body: withoutResourceVersion(original) })
   }
 }
 
@@ -134,11 +134,6 @@ function* waitForDeletion(session: Session, target: Target): Steps<boolean> {
 
 const deleteInBackground = (session: Session, target: Target) =>
   session.request({ verb: 'delete', ...toRequestFields(target), options: { propagationPolicy: 'Background' } })
-
-function removeResourceVersion(object: ApiObject): ApiObject {
-  const { resourceVersion: _, ...metadata } = object.metadata
-  return { ...object, metadata }
-}
 
 /** The default allowlist of kubectl/pkg/util/prune, in its order. */
 const PRUNED_IN_NAMESPACES = `configmaps endpoints persistentvolumeclaims pods replicationcontrollers secrets services

@@ -3,7 +3,7 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import { isSuccessResponse } from '#client/requests'
 import type { ApiObject } from '#protocol/objects'
-import { withLastAppliedAnnotation } from '../apply-patch.ts'
+import { withLastAppliedAnnotation, withoutResourceVersion } from '../apply-patch.ts'
 import { toFileFailure } from '../output.ts'
 import { printResult } from '../printing.ts'
 import { readManifests, toRequestFields } from '../selection.ts'
@@ -37,7 +37,7 @@ export function* createObject(
   const response = yield* session.send({
     verb: 'create',
     ...toRequestFields({ info, name, namespace: info.namespaced ? namespace : undefined }),
-    body: object,
+    body: withoutResourceVersion(object),
   })
   if (!isSuccessResponse(response)) throw new CommandError(toFileFailure(response, 'creating', file))
   // The API server stores no Binding, and answers its creation with a Status.

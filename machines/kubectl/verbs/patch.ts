@@ -78,7 +78,7 @@ function readPatch(session: Session): unknown {
   const text = patch ?? session.readFile(patchFile as string)
   if (typeof text !== 'string') throw new CommandError(`unable to read patch file: ${patchFile} is a directory`)
   try {
-    return JSON.parse(JSON.stringify(parseYamlInput(text, { version: '1.1' })))
+    return parseYamlInput(text)
   } catch (error) {
     throw new CommandError(`unable to parse the patch: ${(error as Error).message}`)
   }

@@ -39,10 +39,9 @@ function* runReplace(session: Session): Steps {
   yield* deleteTargets(session, targets, toDeleteOptions({ ...session.flags, force: false }))
   if (session.exitCode !== 0) return
   if (targets.length === 0) throw new CommandError('no objects passed to replace')
-  yield* session.forEach(targets, (target) => {
-    const { resourceVersion: _, ...metadata } = refreshLastApplied(session, target).metadata
-    return createObject(session, target.info, { ...target.object, metadata }, 'replaced')
-  })
+  yield* session.forEach(targets, (target) =>
+    createObject(session, target.info, refreshLastApplied(session, target), 'replaced'),
+  )
 }
 
 /** Models `CreateOrUpdateAnnotation`. */

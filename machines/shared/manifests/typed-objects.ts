@@ -1,9 +1,10 @@
 /** Converts the objects of client libraries, such as @kubernetes/client-node and cdk8s, to their JSON form. */
+
+import { LIMITS } from '#actor-model/options/limits'
 import { findResourceByKind, type Schema } from '#api/schema/schema'
 import { getNewestApiProfile } from '#api/versions/profile'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject } from '#protocol/objects'
-import { MAX_MANIFEST_DEPTH } from './nesting.ts'
 
 /** The fields that @kubernetes/client-node renames, because their names are keywords or no identifiers. */
 const RENAMED_FIELDS: Readonly<Record<string, string>> = {
@@ -45,7 +46,7 @@ function convertValue(value: unknown, schema: Schema | undefined, ancestors: Set
   if (schema?.format === 'micro-time' && hasMethod(value, 'toISOString'))
     return String(value.toISOString()).replace(/(?<=\.\d{3})Z/, '000Z')
   // The caller rejects a value that is cyclic or too deep.
-  if (ancestors.has(value) || ancestors.size > MAX_MANIFEST_DEPTH) return value
+  if (ancestors.has(value) || ancestors.size > LIMITS.nesting.max) return value
   ancestors.add(value)
   let converted: unknown
   if (hasMethod(value, 'toJSON')) converted = convertValue(value.toJSON(), schema, ancestors)

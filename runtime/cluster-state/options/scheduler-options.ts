@@ -53,7 +53,7 @@ const UNLIMITED: SchedulerConfiguration['client'] = { qps: 1_000_000, burst: 1_0
 function parseConfiguration(source: string | object): unknown {
   if (typeof source !== 'string') return source
   try {
-    return parseYamlInput(source, { version: '1.1' })
+    return parseYamlInput(source)
   } catch (error) {
     throw InvalidOptionsError.at(PATH, getErrorMessage(error))
   }

@@ -19,12 +19,12 @@ import type { KubernetesVersion } from '#api/versions/releases'
 import { deepFreeze } from '#base/collections/deep-freeze'
 import { formatRfc3339, parseTime } from '#base/time/time'
 import { toEtcdKey } from '#machines/control-plane/kube-apiserver/storage/etcd-keys'
+import { flattenList } from '#manifests/lists'
 import { type ApiObject, type Node, objectKey, type Pod } from '#protocol/objects'
 
 /** Replaces each List object with its items, recursively. */
 export const flattenManifestLists = (objects: readonly ApiObject[]): readonly ApiObject[] =>
-  objects.flatMap((object) => (object.kind.endsWith('List') ? flattenManifestLists(getListItems(object)) : [object]))
-const getListItems = (list: ApiObject): readonly ApiObject[] => (list as { items?: readonly ApiObject[] }).items ?? []
+  objects.flatMap(flattenList) as ApiObject[]
 
 /** A Node in a cluster dump, with its 1-based position among the dump's nodes. */
 export interface NodeFromClusterDump {

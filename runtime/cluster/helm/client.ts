@@ -10,6 +10,7 @@ import { findResourceByKind, type ResourceInfo } from '#api/schema/schema'
 import type { JsonObject } from '#base/collections/records'
 import { isNotFound } from '#client/errors'
 import { notifyStorageWriteListeners } from '#machines/control-plane/kube-apiserver/storage/write-listeners'
+import { withoutResourceVersion } from '#machines/kubectl/apply-patch'
 import { listWarnedObjects } from '#machines/kubectl/output'
 import { listBodySecrets } from '#machines/kubectl/secret-data'
 import { getManifestId } from '#manifests/source-position'
@@ -156,8 +157,9 @@ export class HelmClient {
   }
 
   create({ object }: ManifestObject, options: WriteOptions): void {
+    const body = withoutResourceVersion(object)
     if (options.isServerSide) this.apply(object, options)
-    else this.request({ verb: 'create', ...this.toTarget(object), body: object, options: { fieldValidation: 'Warn' } })
+    else this.request({ verb: 'create', ...this.toTarget(object), body, options: { fieldValidation: 'Warn' } })
   }
 
   /** Does nothing if the object's kind lacks the subresource. */

@@ -6,6 +6,7 @@ import { exceedsAnnotationLimit } from '#machines/kubectl/apply-patch'
 import { listRepeatedObjects } from '#manifests/duplicates'
 import { describeMissingObject, listPlatformObjects } from '#manifests/platform-objects'
 import type { LocatedManifest } from '#manifests/problems'
+import { listSourceWarnings } from '#manifests/repeated-keys'
 import { formatRejection, getManifestId } from '#manifests/source-position'
 import type { KubectlFailure, ManifestObject } from '#protocol/kubectl'
 import { getRedactor } from '#runtime/inspection/redaction/cluster-redactor'
@@ -87,7 +88,7 @@ export function applyObjects(
   input: readonly ManifestObject[],
   within: Duration | undefined,
 ): void {
-  warnOfRepeatedObjects(cluster, input)
+  warnOfRepetitions(cluster, input)
   let deadlineMs: number | undefined
   let pending = manifests
   while (pending.length > 0) {
@@ -116,8 +117,8 @@ export function applyObjects(
   }
 }
 
-function warnOfRepeatedObjects({ kubectl }: InstallTarget, input: readonly ManifestObject[]): void {
-  const repeated = listRepeatedObjects(input)
+function warnOfRepetitions({ kubectl }: InstallTarget, input: readonly ManifestObject[]): void {
+  const repeated = [...listRepeatedObjects(input), ...listSourceWarnings(input)]
   const warnings = repeated.map(({ warning }) => warning)
   kubectl.runner.recordWarnings('kubectl', 'apply', warnings, repeated)
 }

@@ -1,15 +1,16 @@
 /** Reads the manifests that the library accepts: a path, text or an object, or a list of them. */
 
 import { groupToMap } from '#actor-model/base/collections'
+import { LIMITS } from '#actor-model/options/limits'
 import { UsageError } from '#actor-model/options/usage-error'
 import { exceedsNestingDepth } from '#api/meta/request-limits'
 import type { ApiProfile } from '#api/schema/schema'
 import { MemoCache } from '#base/collections/memoize'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { TOO_DEEP_MESSAGE } from '#base/encoding/yaml/errors'
 import { describeDuplicates } from '#manifests/duplicates'
 import { describeMisplacedChart, withoutInheritedNamespace, withoutNamespace } from '#manifests/loaded-objects'
 import { type ManifestText, readManifestTexts, withCrds } from '#manifests/manifests'
-import { MAX_MANIFEST_DEPTH, TOO_DEEP_MESSAGE } from '#manifests/nesting'
 import { getPlaceholderReason } from '#manifests/placeholders'
 import { formatManifestProblem, type LocatedManifest } from '#manifests/problems'
 import { fitServiceAddresses } from '#manifests/service-addresses'
@@ -48,7 +49,7 @@ export function readLocatedManifests(
   if (typeof input === 'string') return parseTexts([{ text: input, file }], profile, targetNamespace)
 
   let items = listApiObjects(input)
-  if (items.some((item) => exceedsNestingDepth(item, MAX_MANIFEST_DEPTH)))
+  if (items.some((item) => exceedsNestingDepth(item, LIMITS.nesting.max)))
     throw new InvalidManifestError(`${file}: ${TOO_DEEP_MESSAGE}`)
   for (const item of items) {
     const problem = describeMisplacedChart(item, namespace, defaultNamespace)

@@ -181,5 +181,5 @@ export function listInlineCredentials(object: ApiObject): string[] {
 
 /** Keeps each scalar as it is written. Returns undefined for invalid YAML. */
 function parseValues(text: string): unknown {
-  return tryCall(() => parseYamlInput(text, { schema: 'failsafe', uniqueKeys: false }))
+  return tryCall(() => parseYamlInput(text, { dialect: 'strings' }))
 }

@@ -2,6 +2,7 @@
 
 import { findResourceByKind } from '#api/schema/schema'
 import { getWarningsForObject } from '#api/warnings/index'
+import { listSourceWarnings } from '#manifests/repeated-keys'
 import type { ApiObject } from '#protocol/objects'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import type { ClusterView } from '../queries/objects.ts'
@@ -20,11 +21,11 @@ function listWarnings({ reader }: ClusterView, { apiVersion, kind, metadata }: A
 export const apiWarning = defineRule({
   id: 'api-warning',
   summary:
-    'The API server accepts an object, but warns of a deprecated API version or a deprecated or suspicious field.',
+    'The API server accepts an object, but warns of a deprecated API version or a deprecated or suspicious field. Or a manifest repeats a key, of which kubectl takes only the last value.',
   severity: 'warning',
   onlyInitialDeployment: true,
-  detect: ({ before: { cluster, objects } }) =>
-    objects.flatMap((object) =>
+  detect: ({ before: { cluster, objects, manifests } }) => [
+    ...objects.flatMap((object) =>
       listWarnings(cluster, object).map((warning) => ({
         property: 'config-follows' as const,
         object: getId(object),
@@ -34,5 +35,14 @@ export const apiWarning = defineRule({
         evidence: [`Kubernetes ${cluster.reader.profile.features.release} accepts the object with this warning`],
       })),
     ),
+    ...listSourceWarnings(manifests).map(({ object, warning }) => ({
+      property: 'config-follows' as const,
+      object,
+      // The message has line numbers, which differ between the base and the change.
+      detail: 'repeated key',
+      message: warning,
+      evidence: ['kubectl accepts the manifest without a warning'],
+    })),
+  ],
   fix: 'Replace or remove what the warning names.',
 })

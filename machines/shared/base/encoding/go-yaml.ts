@@ -1,125 +1,158 @@
 /**
- * Parses YAML that Go's parser accepts, which kubectl, Helm and Kustomize use. Unlike the YAML specification and the
- * `yaml` package, it ignores how far the further lines of a quoted or bracketed value are indented. Charts rely on that.
+ * The one place where YAML is parsed. The `yaml` package composes each document, with the syntax and the scalars of Go's
+ * parser, which kubectl, Helm and the API server use. Its aliases, merge keys and repeated keys are then resolved.
  */
-import { Composer, CST, type Document, isNode, Lexer, Parser, parseAllDocuments, parseDocument, visit } from 'yaml'
+import {
+  CST,
+  type Document,
+  type DocumentOptions,
+  Lexer,
+  type LineCounter,
+  type ParsedNode,
+  type ParseOptions,
+  Parser,
+  type SchemaOptions,
+} from 'yaml'
+import { LIMITS } from '#actor-model/options/limits'
+import { type AliasUsage, createAliasUsage } from './yaml/aliasing.ts'
+import { YamlRefusalError } from './yaml/errors.ts'
+import { type RepeatedKey, type YamlDialect, YamlResolver } from './yaml/resolve.ts'
+import { GO_SCALAR_TAGS, LARGE_EXPONENT_TAG } from './yaml/scalars.ts'
+import {
+  applyGoEscapes,
+  chooseYamlReading,
+  createGoComposer,
+  createGoLexer,
+  hasGoEscapes,
+  normalizeYamlText,
+} from './yaml/syntax.ts'
 
-type Options = Parameters<typeof parseDocument>[1]
-
-type LexerRule = () => Generator<string, unknown>
-/** The `yaml` package has no option for this, so these private members of its lexer are changed. */
-interface LexerInternals {
-  /** The least indentation of a line that continues the current value. */
-  indentNext: number
-  parseQuotedScalar: LexerRule
-  parseFlowCollection: LexerRule
+export interface YamlOptions {
+  /** Default `kubectl`. */
+  readonly dialect?: YamlDialect
+  /** Is told where the lines of the text start. */
+  readonly lineCounter?: LineCounter
+  /** Gives each written node its `srcToken`. */
+  readonly keepSourceTokens?: boolean
+  /** How deeply maps and lists may nest. Validating and applying them recurse on the caller's stack. Default 256. */
+  readonly maxDepth?: number
+  /** Lets several texts count towards the same limits. */
+  readonly aliasUsage?: AliasUsage
 }
 
-/** Repairing the text instead would move the positions that problems, fixes and renamings refer to. */
-export function createGoLexer(): Lexer {
-  const lexer = new Lexer()
-  const internals = lexer as unknown as LexerInternals
-  for (const name of ['parseQuotedScalar', 'parseFlowCollection'] as const) {
-    const rule = internals[name]
-    if (typeof rule !== 'function') throw new Error(`the lexer of this version of the yaml package has no ${name}`)
-    internals[name] = function* () {
-      const { indentNext } = internals
-      internals.indentNext = 0
-      const next = yield* rule.call(internals)
-      internals.indentNext = indentNext
-      return next
-    }
+/** Unless the document has `errors`, its `contents` have no aliases, and are resolved as the dialect says. */
+export interface YamlDocument extends Document.Parsed {
+  /** The contents as the text has them, with aliases, merge keys and repeated keys. */
+  readonly written: ParsedNode | null
+  readonly repeatedKeys: readonly RepeatedKey[]
+}
+
+function getLibraryOptions(options: YamlOptions): ParseOptions & DocumentOptions & SchemaOptions {
+  const { dialect = 'kubectl', keepSourceTokens = false } = options
+  const common = {
+    keepSourceTokens,
+    // The package's warnings would be printed, and quote the input.
+    logLevel: 'error',
+    // Go needs no space between a closing quote or bracket and a comment.
+    strict: false,
+    // The package compares each key with all keys before it.
+    uniqueKeys: false,
+  } as const
+  if (dialect === 'config') return { ...common, customTags: (tags) => [LARGE_EXPONENT_TAG, ...tags] }
+  const customTags = dialect === 'kubectl' ? [...GO_SCALAR_TAGS] : []
+  return { ...common, schema: 'failsafe', resolveKnownTags: false, customTags }
+}
+
+/** Parses YAML, or JSON objects that follow each other. An empty text gives one empty document. */
+export function parseYamlDocuments(source: string, options: YamlOptions = {}): [YamlDocument, ...YamlDocument[]] {
+  const text = normalizeYamlText(source)
+  if (options.lineCounter !== undefined) countLines(text, options.lineCounter)
+  const { dialect = 'kubectl', maxDepth = LIMITS.nesting.max, aliasUsage = createAliasUsage() } = options
+  const documents = readDocuments(text, options).map((document) =>
+    resolveDocument(document, new YamlResolver(dialect, maxDepth, aliasUsage)),
+  )
+  return documents as [YamlDocument]
+}
+
+/** Parses a text that must have only one document. Empty ones, as after a final `---`, do not count. */
+export function parseYamlDocument(text: string, options?: YamlOptions): YamlDocument {
+  const documents = parseYamlDocuments(text, options)
+  const [first = documents[0], second] = documents.filter((document) => !isEmpty(document))
+  if (second !== undefined) first.errors.push(new YamlRefusalError('second-document', second.range))
+  return first
+}
+
+const isEmpty = ({ errors, written }: YamlDocument): boolean =>
+  errors.length === 0 && written?.range[0] === written?.range[1]
+
+function countLines(text: string, lineCounter: LineCounter): void {
+  lineCounter.addNewLine(0)
+  for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', end + 1)) lineCounter.addNewLine(end + 1)
+}
+
+function resolveDocument(document: Document.Parsed, resolver: YamlResolver): YamlDocument {
+  const written = document.contents
+  try {
+    if (document.errors.length === 0) document.contents = resolver.resolve(written) as ParsedNode | null
+  } catch (error) {
+    if (!(error instanceof YamlRefusalError)) throw error
+    document.errors.push(error)
   }
-  return lexer
+  return Object.assign(document, { written, repeatedKeys: resolver.repeatedKeys })
 }
 
-function* parseGoTokens(text: string): Generator<CST.Token> {
+function readDocuments(text: string, options: YamlOptions): Document.Parsed[] {
+  const isValid = ({ errors }: Document.Parsed): boolean => errors.length === 0
+  try {
+    const nul = text.indexOf('\0')
+    if (nul >= 0) throw new YamlRefusalError('nul-character', [nul])
+    const strict = composeDocuments(text, new Lexer(), options)
+    if (strict.every(isValid)) return strict
+    const tolerant = composeDocuments(text, createGoLexer(), options)
+    if (tolerant.every(isValid)) return tolerant
+    // After an error, the strict parser may take the rest of a document for another one.
+    if (tolerant.length !== strict.length) return strict
+    return strict.map((document, i) => chooseYamlReading(text, document, tolerant[i] as Document.Parsed))
+  } catch (error) {
+    if (!(error instanceof YamlRefusalError)) throw error
+    return composeDocuments('', new Lexer(), options).map((empty) => Object.assign(empty, { errors: [error] }))
+  }
+}
+
+function composeDocuments(text: string, lexer: Lexer, options: YamlOptions): Document.Parsed[] {
+  const tokens = parseTokens(text, lexer, options.maxDepth ?? LIMITS.nesting.max)
+  const documents = [...createGoComposer(text, getLibraryOptions(options)).compose(tokens, true, text.length)]
+  if (hasGoEscapes(text)) for (const document of documents) applyGoEscapes(text, document)
+  return documents
+}
+
+/**
+ * Stops at the first token that fits nowhere, because each further one would be an error too.
+ *
+ * @throws {YamlRefusalError} At excessive nesting, before the composer recurses into it.
+ */
+function* parseTokens(text: string, lexer: Lexer, maxDepth: number): Generator<CST.Token> {
   const parser = new Parser()
-  for (const lexeme of createGoLexer().lex(text)) yield* parser.next(lexeme)
+  const mayBeJsonStream = text.trimStart().startsWith('{')
+  for (const lexeme of lexer.lex(text)) {
+    if (mayBeJsonStream && lexeme === '{' && hasClosedRoot(parser)) {
+      yield* parser.end()
+      yield* parser.next(CST.DOCUMENT)
+    }
+    for (const token of parser.next(lexeme)) {
+      yield token
+      if (token.type === 'error') return yield* parser.end()
+    }
+    // Besides the open collections, the stack holds the document and at most one scalar.
+    if (parser.stack.length > maxDepth + 2) throw new YamlRefusalError('too-deep', [parser.offset])
+  }
   yield* parser.end()
 }
 
-const composeGoDocuments = (text: string, options: Options): Document.Parsed[] => [
-  ...new Composer(options).compose(parseGoTokens(text)),
-]
-
-/** Returns the end of the outermost quoted or bracketed value that contains the offset. */
-function findEndOfValueAt(document: Document.Parsed, offset: number): number | undefined {
-  let endOffset: number | undefined
-  visit(document, (_, node) => {
-    if (!isNode(node)) return undefined
-    const [start = 0, end = 0] = node.range ?? []
-    const isQuoted = 'type' in node && node.type?.startsWith('QUOTE_')
-    const isBracketed = 'flow' in node && node.flow
-    if (!(isQuoted || isBracketed) || offset < start || offset > end) return undefined
-    endOffset = end
-    return visit.BREAK
-  })
-  return endOffset
-}
-
-/**
- * Chooses between two readings of one document. If both have errors, it returns the one that shows the user's mistake.
- * A value that lacks its closing quote or bracket swallows the lines after it, unless their indentation ends it.
- *
- * @param strict Parsed by the specification.
- * @param tolerant Parsed with {@link createGoLexer}.
- */
-export function chooseYamlReading(text: string, strict: Document.Parsed, tolerant: Document.Parsed): Document.Parsed {
-  const [strictError] = strict.errors
-  const [tolerantError] = tolerant.errors
-  if (strictError === undefined) return strict
-  if (tolerantError === undefined) return tolerant
-  const valueEnd = findEndOfValueAt(tolerant, strictError.pos[0])
-  const isValueIntact = valueEnd !== undefined && text.slice(valueEnd, tolerantError.pos[0]).includes('\n')
-  return isValueIntact ? tolerant : strict
-}
-
-/** Matches every escape, so that the second backslash of a pair starts none. The group has the blank lines. */
-const ESCAPE = /\\(?:\r?\n((?:[ \t]*\r?\n)+)|.)/gs
-
-const escapeBlankLines = (source: string): string =>
-  source.replace(ESCAPE, (match, blankLines?: string) =>
-    blankLines === undefined ? match : `${blankLines.replace(/[^\n]*\n/g, '\\n')}\\\n`,
-  )
-
-/**
- * In double quotes, each blank line after an escaped line break is a newline. The `yaml` package takes the first for
- * the end of a line, and folds it.
- */
-export function restoreBlankLines(text: string, document: Document.Parsed): Document.Parsed {
-  if (!/\\\r?\n[ \t]*\r?\n/.test(text) || document.errors.length > 0) return document
-  visit(document, {
-    Scalar(_, node) {
-      if (node.type !== 'QUOTE_DOUBLE' || typeof node.value !== 'string' || !node.range) return
-      const source = escapeBlankLines(text.slice(node.range[0], node.range[1]))
-      node.value = CST.resolveAsScalar({ type: 'double-quoted-scalar', source, offset: 0, indent: 0 }).value
-    },
-  })
-  return document
-}
-
-/** Takes the place of the `yaml` package's `parseAllDocuments`. */
-export const parseYamlDocuments = (text: string, options?: Options): Document.Parsed[] =>
-  readDocuments(text, options).map((document) => restoreBlankLines(text, document))
-
-/** Takes the place of the `yaml` package's `parseDocument`. A second document is an error. */
-export const parseYamlDocument = (text: string, options?: Options): Document.Parsed =>
-  restoreBlankLines(text, readDocument(text, options))
-
-function readDocuments(text: string, options: Options): Document.Parsed[] {
-  const documents = [...parseAllDocuments(text, options)]
-  if (documents.every(({ errors }) => errors.length === 0)) return documents
-  const tolerant = composeGoDocuments(text, options)
-  // After an error, the strict parser may take the rest of a document for another one.
-  if (tolerant.length !== documents.length)
-    return tolerant.every(({ errors }) => errors.length === 0) ? tolerant : documents
-  return documents.map((strict, i) => chooseYamlReading(text, strict, tolerant[i] as Document.Parsed))
-}
-
-function readDocument(text: string, options: Options): Document.Parsed {
-  const strict = parseDocument(text, options)
-  if (strict.errors.length === 0) return strict
-  const [tolerant, second] = composeGoDocuments(text, options)
-  return tolerant === undefined || second !== undefined ? strict : chooseYamlReading(text, strict, tolerant)
+/** Whether the current document consists of a bracketed value that has ended. */
+function hasClosedRoot({ stack }: Parser): boolean {
+  const [document, open] = stack
+  if (document?.type !== 'document' || stack.length > 2) return false
+  const root = open ?? document.value
+  return root?.type === 'flow-collection' && root.end.length > 0
 }

@@ -3,7 +3,6 @@
  * which, unlike a bigint, survives recording and storage as JSON. The marker consists of invisible characters that
  * JavaScript counts as white space, so `Number()`, `BigInt()` and comparisons with a number see the value.
  */
-import type { ScalarTag, Tags } from 'yaml'
 
 const MARKER = '\ufeff\u200a'
 export type LargeInteger = `${typeof MARKER}${string}`
@@ -40,25 +39,4 @@ const MARKED_INTEGER = new RegExp(String.raw`(\\{0,7}")${MARKER}(-?[1-9]\d{15,18
 export function stringifyExactJson(value: unknown, indent?: number): string {
   const text = JSON.stringify(value, undefined, indent)
   return text.includes(MARKER) ? text.replace(MARKED_INTEGER, '$2') : text
-}
-
-/** A `customTags` option for the YAML parser that keeps decimal integers exact, and reads no number without digits. */
-export const withExactYamlIntegers = (tags: Tags): Tags => [LONG_INTEGER_TAG, DIGITLESS_TAG, ...tags]
-/** Also removes the YAML tags for timestamps and base-60 numbers, which Go reads as strings. */
-export const withGoYamlTags = (tags: Tags): Tags =>
-  withExactYamlIntegers(tags).filter(
-    (tag) => typeof tag === 'string' || (tag.tag !== 'tag:yaml.org,2002:timestamp' && tag.format !== 'TIME'),
-  )
-/** The parser's patterns for floats also match `.` and `e1`, which Go reads as strings. */
-const DIGITLESS_TAG: ScalarTag = {
-  tag: 'tag:yaml.org,2002:str',
-  default: true,
-  test: /^[-+]?(?:\.|\.?[eE][-+]?\d+)$/,
-  resolve: (text) => text,
-}
-const LONG_INTEGER_TAG: ScalarTag = {
-  tag: 'tag:yaml.org,2002:int',
-  default: true,
-  test: LONG_INTEGER,
-  resolve: (text) => toJsonInteger(BigInt(text)),
 }

@@ -3,6 +3,8 @@ import { parseYamlInput } from '#base/encoding/syntax-errors'
 import { type ConfigContent, formatConfigFile, formatLackingLines } from '#cli/init/config-file'
 import { parseConfig } from '#runtime/cluster/config/config'
 
+const readConfig = (text: string): unknown => parseYamlInput(text, { dialect: 'config' })
+
 const SECRET = { name: 'shop/secret/login', keys: ['url'], reason: 'for Deployment web', isDoubtful: false }
 const CONTENT: ConfigContent = {
   application: { manifests: ['k8s'] },
@@ -25,17 +27,17 @@ test.each(['on', 'no', '010', '1e3', '~', 'a, b]', 'a: b # c', '\'"', 'a\nnodes:
     })
     // Other parsers and editors also end a comment at these characters.
     expect(file).not.toMatch(/# a[\r\u2028\u0085]/)
-    expect(parseYamlInput(file)).toEqual({ manifests: [text], nodePools: [pool], provided: { [text]: [text] } })
+    expect(readConfig(file)).toEqual({ manifests: [text], nodePools: [pool], provided: { [text]: [text] } })
   },
 )
 
 test('provided is written even if it is empty', () => {
-  expect(parseYamlInput(formatConfigFile({ ...CONTENT, provided: [] }))).toHaveProperty('provided', {})
+  expect(readConfig(formatConfigFile({ ...CONTENT, provided: [] }))).toHaveProperty('provided', {})
 })
 
 test('a doubtful entry is declared only once the user has removed its comment sign', () => {
   const file = formatConfigFile({ ...CONTENT, provided: [{ ...SECRET, isDoubtful: true }] })
-  const listNames = (text: string) => Object.keys(parseConfig(parseYamlInput(text)).application.provided ?? {})
+  const listNames = (text: string) => Object.keys(parseConfig(readConfig(text)).application.provided ?? {})
   expect(listNames(file)).not.toContain(SECRET.name)
   expect(listNames(file.replace(`# ${SECRET.name}`, SECRET.name))).toContain(SECRET.name)
 })

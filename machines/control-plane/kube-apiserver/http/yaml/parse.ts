@@ -2,22 +2,11 @@
  * Parses a YAML request body like `YAMLToJSON` in sigs.k8s.io/yaml, and detects duplicate keys like `YAMLToJSONStrict`.
  */
 
-import {
-  Composer,
-  type CST,
-  type Document,
-  isMap,
-  isScalar,
-  isSeq,
-  Lexer,
-  LineCounter,
-  type ParsedNode,
-  Parser,
-} from 'yaml'
-import { exceedsNestingDepth, MAX_NESTING_DEPTH } from '#api/meta/request-limits'
-import { chooseYamlReading, createGoLexer, restoreBlankLines } from '#base/encoding/go-yaml'
-import { withGoYamlTags } from '#base/encoding/int64'
-import { expandYamlAliases } from './aliases.ts'
+import { LineCounter, type YAMLParseError } from 'yaml'
+import { MAX_NESTING_DEPTH } from '#api/meta/request-limits'
+import { parseYamlDocuments } from '#base/encoding/go-yaml'
+import { YamlRefusalError, type YamlRefusalReason } from '#base/encoding/yaml/errors'
+import type { RepeatedKey } from '#base/encoding/yaml/resolve'
 import { formatGoYamlError } from './errors.ts'
 
 export interface ParsedYamlBody {
@@ -28,58 +17,40 @@ export interface ParsedYamlBody {
 
 export function parseYamlBody(text: string): ParsedYamlBody | { readonly error: string } {
   try {
-    const lines = new LineCounter()
-    let document = composeFirstDocument(text, createGoLexer(), lines)
-    if (document.errors.length > 0)
-      document = chooseYamlReading(text, composeFirstDocument(text, new Lexer(), new LineCounter()), document)
-    if (document.errors.length > 0) return { error: formatGoYamlError(text, document.errors) }
-    restoreBlankLines(text, document)
-    const duplicateKeyErrors: string[] = []
-    collectDuplicateKeys(duplicateKeyErrors, lines, document.contents)
-    expandYamlAliases(document.contents)
-    const value: unknown = document.toJS()
-    return exceedsNestingDepth(value) ? { error: `yaml: ${TOO_DEEP}` } : { value, duplicateKeyErrors }
+    const lineCounter = new LineCounter()
+    const [document] = parseYamlDocuments(text, { lineCounter, maxDepth: MAX_NESTING_DEPTH })
+    if (document.errors.length > 0) return { error: formatErrors(text, document.errors, lineCounter) }
+    const duplicateKeyErrors = document.repeatedKeys.map((entry) => formatDuplicateKey(entry, lineCounter))
+    return { value: document.toJS(), duplicateKeyErrors }
   } catch (error) {
+    // The stack may be too small for the nesting that Go allows.
     return { error: `yaml: ${(error as Error).message}` }
   }
 }
 
-function composeFirstDocument(text: string, lexer: Lexer, lines: LineCounter): Document.Parsed {
-  const composer = new Composer({ version: '1.1', uniqueKeys: false, customTags: withGoYamlTags })
-  // The second argument makes an empty text a document too.
-  const [document] = composer.compose(parseTokens(text, lexer, lines), true, text.length)
-  return document as Document.Parsed
+/** Reports a duplicate key at the line of its value (`setMapIndex` in goyaml.v2's decode.go). */
+function formatDuplicateKey({ key, value }: RepeatedKey, lines: LineCounter): string {
+  const { line } = lines.linePos((value ?? key).range?.[0] ?? 0)
+  // A key that was written as a number or a boolean has been replaced by a scalar without a style.
+  const name = key.type === undefined ? String(key.value) : JSON.stringify(key.value)
+  return `line ${line}: key ${name} already set in map`
 }
 
-const TOO_DEEP = `exceeded max depth of ${MAX_NESTING_DEPTH}`
-
-/** Stops at excessive nesting, before the composer recurses into it, and at the first token that fits nowhere. */
-function* parseTokens(text: string, lexer: Lexer, lines: LineCounter): Generator<CST.Token> {
-  const parser = new Parser(lines.addNewLine)
-  lines.addNewLine(0)
-  for (const lexeme of lexer.lex(text)) {
-    const tokens = [...parser.next(lexeme)]
-    yield* tokens
-    if (tokens.some(({ type }) => type === 'error')) break
-    // Besides the open collections, the stack holds the document and at most one scalar.
-    if (parser.stack.length <= MAX_NESTING_DEPTH + 2) continue
-    const line = lines.lineStarts.length
-    throw new Error(line === 1 ? TOO_DEEP : `line ${line}: ${TOO_DEEP}`)
+function formatErrors(text: string, errors: readonly YAMLParseError[], lines: LineCounter): string {
+  const [first] = errors
+  if (!(first instanceof YamlRefusalError)) return formatGoYamlError(text, errors)
+  const source = text.slice(...first.pos)
+  const { line } = lines.linePos(first.pos[0])
+  const messages: Partial<Record<YamlRefusalReason, string>> = {
+    'unknown-anchor': `unknown anchor '${source.slice(1)}' referenced`,
+    'circular-alias': `anchor '${source.slice(1)}' value contains itself`,
+    'excessive-aliasing': 'document contains excessive aliasing',
+    'aliased-values': 'document contains excessive aliasing',
+    'aliased-size': 'document contains excessive aliasing',
+    'too-deep': `${line === 1 ? '' : `line ${line}: `}exceeded max depth of ${MAX_NESTING_DEPTH}`,
+    'collection-key': 'invalid map key: a mapping or sequence cannot be a key',
+    'bad-merge': 'map merge requires map or sequence of maps as the value',
+    'nul-character': 'control characters are not allowed',
   }
-  yield* parser.end()
-}
-
-/** Reports each duplicate key at the line of its value (`setMapIndex` in goyaml.v2's decode.go). */
-function collectDuplicateKeys(duplicateKeyErrors: string[], lines: LineCounter, node: ParsedNode | null): void {
-  if (isSeq(node)) for (const item of node.items) collectDuplicateKeys(duplicateKeyErrors, lines, item)
-  if (!isMap(node)) return
-  const seen = new Set<unknown>()
-  for (const { key, value } of node.items) {
-    collectDuplicateKeys(duplicateKeyErrors, lines, value)
-    if (!isScalar(key)) continue
-    const { line } = lines.linePos((value ?? key).range[0])
-    if (seen.has(key.value))
-      duplicateKeyErrors.push(`line ${line}: key ${JSON.stringify(key.value)} already set in map`)
-    seen.add(key.value)
-  }
+  return `yaml: ${messages[first.reason] ?? first.message}`
 }

@@ -199,7 +199,7 @@ const ALIAS_BOMB_YAML = Array.from({ length: 9 }, (_, i) => `k${i + 1}: &k${i + 
 test.each<[string, Parameters<typeof orrery>]>([
   ['alias.yaml:4:7: the alias has no anchor', ['run', write('alias.yaml', `${CONFIG_MAP_YAML}data: *missing`)]],
   ['contains itself', ['run', write('cycle.yaml', `${CONFIG_MAP_YAML}data: &a {b: *a}`)]],
-  ['bomb.yaml:1:1: Excessive', ['run', write('bomb.yaml', `k0: &k0 [CustomResourceDefinition]\n${ALIAS_BOMB_YAML}`)]],
+  ['aliases repeat too much', ['run', write('bomb.yaml', `k0: &k0 [CustomResourceDefinition]\n${ALIAS_BOMB_YAML}`)]],
   ['no Kubernetes objects', ['run', write('empty.yaml', '---\n# nothing\n')]],
   ['crd.yaml:1:1', ['run', write('crd.yaml', 'kind: CustomResourceDefinition\nspec: {names: {}, versions: [null]}')]],
   ['--nodes: expected a whole number', ['run', web, '--nodes=1e10']],
@@ -216,7 +216,7 @@ test.each<[string, Parameters<typeof orrery>]>([
   ['not a complete recording', ['replay', JSON.stringify({ version: RECORDING_VERSION })]],
   ['invalid options', ['replay', encodeReplayToken({ ...RECORDING, setting: null })]],
   ['cannot be replayed', ['replay', encodeReplayToken({ ...RECORDING, end: { at: 1, count: 1e15, steps: 1e15 } })]],
-  ['neither a manifest', ['draw', '--sequence', write('list.log', '[1,2]')]],
+  ['list.log:1:1: must be an object', ['draw', '--sequence', write('list.log', '[1,2]')]],
   [web, ['draw', 'unit', `--out=${web}/out`]],
   ['config.yaml: ', ['schedule', '--cluster', web, '--pod', web, '--config', write('config.yaml', 'a: *b')]],
 ])('invalid input exits with 2 and no stack trace: %s', async (message, args) => {

@@ -10,6 +10,7 @@ function edit(text: string, patch: object, index = 0): string {
 const CASES: readonly (readonly [name: string, before: string, patch: object, after: string])[] = [
   ['a scalar', '# top\na:   1   # one\n\nb:  0x10\n', { a: 2 }, '# top\na:   2   # one\n\nb:  0x10\n'],
   ['quotes', `a: 'x'\nb: "x"\nc: x\n`, { a: 'p', b: 'q', c: 'on' }, `a: 'p'\nb: "q"\nc: "on"\n`],
+  ['a repeated key', 'a: 1\na: 0o2\nb: 0o644\n', { a: 3 }, 'a: 1\na: 3\nb: 0o644\n'],
   ['an absent value', 'a:  # none\nb: 1\n', { a: { c: 1 } }, 'a: { c: 1 }  # none\nb: 1\n'],
   [
     'a block',

@@ -122,6 +122,10 @@ test.each([
   ['{"namespace":"default"}', `{"namespace":"${NS}"}`],
   ['a: [namespace: default', 'a: [namespace: default'],
   ['a: [{namespace: default}, b.default.svc]', `a: [{namespace: "${NS}"}, "b.${NS}.svc"]`],
+  ['metadata: {<<: [{namespace: default}]}', `metadata: {<<: [{namespace: "${NS}"}]}`],
+  ['metadata: {<<: &a {name: a}, name: b}', 'metadata: {<<: &a {name: a}, name: b}'],
+  ['{"namespace":"default"}{"namespace":"default"}', `{"namespace":"${NS}"}{"namespace":"${NS}"}`],
+  ['a: 1\rnamespace: default\r', `a: 1\rnamespace: "${NS}"\r`],
   ['a: 1\na: b\nnamespace: default', `a: 1\na: b\nnamespace: "${NS}"`],
   ...[
     'a: &a b\nc: *a',

@@ -42,7 +42,7 @@ describe('manifests', () => {
 
   test.each([
     ['none.yaml', 'no such file or folder'],
-    ['notes.md', 'neither a manifest (.yaml, .yml, .json) nor a scenario (.ts, .js)'],
+    ['notes.md', 'notes.md: no Kubernetes objects found'],
     ['empty', 'no manifests in this folder'],
   ])('rejects %s with a specific message', async (name, message) => {
     mkdirSync(join(directory, 'empty'), { recursive: true })
