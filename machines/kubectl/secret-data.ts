@@ -1,18 +1,17 @@
 /** Finds the Secret data that a command sends. The server may never store it, and still quote it in an error. */
 
 import { distance } from 'fastest-levenshtein'
-import { tryCall } from '#actor-model/base/try-call'
 import { isObjectLike, isRecord } from '#base/collections/records'
 import { isCredentialName } from '#base/credentials'
-import { isJson } from '#base/encoding/json'
-import { parseYamlInput } from '#base/encoding/syntax-errors'
+import { parseYamlDocuments } from '#base/encoding/go-yaml'
+import { flattenList } from '#manifests/lists'
 import type { KubectlCommand, KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { CommandLineError, parseCommandLine } from './command-line.ts'
 import { FLAGS, type Flag, type FlagName } from './flags.ts'
 import { type Invocation, isInlineContent } from './session.ts'
 
-const SECRET_KIND = /\bkind["']?\s*:\s*["']?Secret\b/
+const SECRET_KIND = /\bkind["']?\s*:\s*["']?Secret(?:List)?\b/
 /** Any other field counts as data, because it may be a misspelling of `data` or `stringData`. */
 const PUBLIC_FIELDS = new Set(['apiVersion', 'kind', 'metadata', 'type', 'immutable', 'spec', 'status', '$patch'])
 
@@ -207,16 +206,19 @@ function readTexts({ stdin = '', files = {} }: KubectlCommandLine, source: strin
 export const hasSecretManifest = (text: string): boolean => SECRET_KIND.test(text)
 
 /** Joining the parts with `---` gives the text again. */
-export const splitDocuments = (text: string): string[] => text.split(/^---(?=\s)/m)
+export const splitDocuments = (text: string): string[] => text.split(/^---(?=[\s#])/m)
 
 /** Returns the data of the Secrets in a text of manifests, as Secrets without names. */
 export const listTextSecrets = (text: string): ApiObject[] =>
   splitDocuments(text).filter(hasSecretManifest).map(tryParse).flatMap(listManifestSecrets)
 
-/** Parses a manifest or a patch. Returns undefined if it is invalid. */
+/** Parses a manifest or a patch. Several objects become a `List`. Returns undefined if the text is invalid. */
 export function tryParse(text: string): unknown {
-  // Serializing rejects an alias that contains itself. The command reports a syntax error, which quotes nothing.
-  return tryCall(() => JSON.parse(isJson(text) ? text : JSON.stringify(parseYamlInput(text))))
+  const documents = parseYamlDocuments(text)
+  // The command reports a syntax error, which quotes nothing.
+  if (documents.some(({ errors }) => errors.length > 0)) return undefined
+  const items = documents.flatMap((document) => flattenList(document.toJS()))
+  return items.length === 1 ? items[0] : { apiVersion: 'v1', kind: 'List', items }
 }
 
 function listManifestSecrets(manifest: unknown): ApiObject[] {

@@ -152,7 +152,9 @@ function* parseTokens(text: string, lexer: Lexer, maxDepth: number): Generator<C
 /** Whether the current document consists of a bracketed value that has ended. */
 function hasClosedRoot({ stack }: Parser): boolean {
   const [document, open] = stack
-  if (document?.type !== 'document' || stack.length > 2) return false
+  // The parser closes such a document at the next blank line.
+  if (document === undefined) return true
+  if (document.type !== 'document' || stack.length > 2) return false
   const root = open ?? document.value
   return root?.type === 'flow-collection' && root.end.length > 0
 }

@@ -2,14 +2,15 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { checkCommand } from '#cli/commands/check'
 import { runCommand } from '#cli/commands/run'
 import { readAcceptedFindings } from '#cli/input/accepted'
 import { readConfigFile } from '#cli/input/config'
 import { loadManifests } from '#cli/public-api/node'
+import { listTextSecrets } from '#machines/kubectl/secret-data'
 import { readManifests, readManifestTexts, readUnvalidatedManifests } from '#manifests/manifests'
 import { formatManifestProblem } from '#manifests/problems'
 import { createCluster } from '#runtime/cluster/create'
+import { checkManifests } from '#runtime/manifest-check/check-manifests'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { profile } from '#test/support/profile'
 
@@ -61,8 +62,8 @@ describe.each(SAVED_FORMS)('saved %s', (_, save) => {
   test('a config file and accepted findings have the same values', async () => {
     const config = await readConfigFile(write('config.yaml', save('nodes: 010\nnamespace: no\n')))
     expect(config).toMatchObject({ values: { nodes: 10 }, application: { namespace: 'no' } })
-    expect(readAcceptedFindings(write('accepted.yaml', save('- id: rejected\n  reason: no\n')))).toMatchObject([
-      { id: 'rejected', reason: 'no' },
+    expect(readAcceptedFindings(write('accepted.yaml', save('- property: rejected\n  reason: no\n')))).toMatchObject([
+      { property: 'rejected', reason: 'no' },
     ])
   })
 })
@@ -86,6 +87,16 @@ test('a merged field is checked, and reported where it is written', () => {
   )
 })
 
+const SECRET_FIELDS = '"metadata":{"name":"a"},"stringData":{"password":"hunter2-hunter2"}'
+test.each([
+  ['a typed list', `{"apiVersion":"v1","kind":"SecretList","items":[{${SECRET_FIELDS}}]}`],
+  ['a stream of JSON objects', `{"kind":"Pod"}\n{"apiVersion":"v1","kind":"Secret",${SECRET_FIELDS}}`],
+  ['a later document', `a: 1\r---#\r{<<: {apiVersion: v1, kind: Secret}, ${SECRET_FIELDS}}`],
+  ['a document with a byte order mark', `a: 1\n---\n\ufeff{"apiVersion":"v1","kind":"Secret",${SECRET_FIELDS}}`],
+])('redaction finds the Secret in %s', (_, text) => {
+  expect(JSON.stringify(listTextSecrets(text))).toContain('hunter2-hunter2')
+})
+
 describe('a repeated key', () => {
   const HEAD = 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\n'
   const REPEATED = `${HEAD}data:\n  mode: first\n  mode: last\n`
@@ -101,10 +112,10 @@ describe('a repeated key', () => {
     expect(out).toContain('[kubectl:apply]')
     expect(code).toBe(0)
   })
-  test('is a finding of orrery check', async () => {
-    const { out, err } = await runCliCommand(checkCommand(), write('twice', REPEATED), '--nodes=1', '--format=json')
-    expect(out, err).not.toBe('')
-    expect(JSON.parse(out).findings).toMatchObject([{ id: 'api-warning', message: expect.stringContaining(WARNING) }])
+  test('is a finding of the manifest check', () => {
+    expect(checkManifests(REPEATED, { cluster: { nodes: 1 } }).findings).toMatchObject([
+      { id: 'api-warning', message: expect.stringContaining(WARNING) },
+    ])
   })
   test('is a warning of the simulated kubectl, and of objects that were loaded', async () => {
     const cluster = createCluster({ nodes: 0 })
