@@ -132,15 +132,18 @@ function planStartTest(application: Application): TestPlan {
 }
 
 function describeTarget(target: TestTarget, candidate: Candidate, objects: readonly ApiObject[]): string[] {
-  const { name, request, refusingPolicies, noRolloutReason, downtimeReason } = target
+  const { name, request, refusingPolicies, unenforcedPolicies, noRolloutReason, downtimeReason } = target
   const route = candidate.requests.find(({ isRouted }) => isRouted)
-  const cause = refusingPolicies === undefined ? `, because ${explainLackOfRequests(candidate, objects)}` : ''
+  const hasPolicy = (refusingPolicies ?? unenforcedPolicies) !== undefined
+  const cause = hasPolicy ? '' : `, because ${explainLackOfRequests(candidate, objects)}`
   const traffic = request === undefined ? `and send no requests${cause}.` : `and send requests to ${request.url}`
   const notes = [`The tests disrupt ${name}, ${traffic}`]
   if (refusingPolicies !== undefined)
     notes.push(
       `A NetworkPolicy refuses the tests' client: ${refusingPolicies.join(', ')}. Check that this is intended.`,
     )
+  else if (unenforcedPolicies !== undefined)
+    notes.push(`The simulator does not enforce ${unenforcedPolicies.join(', ')}, so a request would prove nothing.`)
   else if (route !== undefined && !request?.isRouted)
     notes.push(
       `The route ${route.url} is not tested: the simulator does not run its controller, or got a redirect or a status such as 404.`,

@@ -26,6 +26,8 @@ export interface TestTarget extends Expectations {
   readonly request: TestRequest | undefined
   /** The NetworkPolicies that refuse the tests' client, if that is why there is no request. */
   readonly refusingPolicies: readonly string[] | undefined
+  /** The policies that guard the workload but are not enforced, if that is why there is no request. */
+  readonly unenforcedPolicies?: readonly string[]
 }
 
 /** What the tests need beside the config file in order to load the application. */
@@ -136,7 +138,7 @@ const formatStartTest = (timeout: Timeout): Line[] =>
   formatScenario('the application starts', ['waitForReady'], [`  ${waitForReady(timeout)}`])
 
 function formatScenarios(target: TestTarget, app: AppSource): string {
-  const { name, request, refusingPolicies } = target
+  const { name, request, refusingPolicies, unenforcedPolicies } = target
   return joinLines([
     "import assert from 'node:assert/strict'",
     app.packageImport,
@@ -148,6 +150,7 @@ function formatScenarios(target: TestTarget, app: AppSource): string {
     request && declareString('url', request.url),
     ...declareTimeout(target),
     ...(refusingPolicies ? explainRefusal(refusingPolicies) : []),
+    ...(unenforcedPolicies ? explainUnenforced(unenforcedPolicies) : []),
     '',
     ...formatStartTest(target),
     '',
@@ -161,6 +164,12 @@ const explainRefusal = (policies: readonly string[]): Line[] => [
   '',
   `// These tests send no traffic, because a NetworkPolicy refuses their client: ${policies.map(quote).join(', ')}.`,
   "// To send some, name a client that the policy admits, as in traffic(url, { from: 'deployment/frontend' }).",
+]
+
+const explainUnenforced = (policies: readonly string[]): Line[] => [
+  '',
+  `// These tests send no traffic, because the simulator cannot tell whether ${policies.map(quote).join(', ')} would block it.`,
+  "// To send some all the same, pass { warnings: { 'unenforced-policy': 'warn' } } after the test's function.",
 ]
 
 /** Returns the check that the workload answers, if the tests have a way to reach it. */

@@ -5,13 +5,19 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { listRejectedObjects } from '#runtime/cluster/install/refused-manifests'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
+import { listPassedPolicies } from '#runtime/cluster-state/queries/unenforced-policies'
 import type { TestRequest } from './requests.ts'
 import type { TestTarget } from './test-files.ts'
 
-type Traffic = Pick<TestTarget, 'request' | 'refusingPolicies'>
+type Traffic = Pick<TestTarget, 'request' | 'refusingPolicies' | 'unenforcedPolicies'>
+
+interface TrialResult extends Pick<RequestResult, 'failure' | 'status' | 'server'> {
+  /** The policies that might have blocked the request, if the simulator enforced their kind. */
+  readonly unenforcedPolicies?: readonly string[]
+}
 
 /** The outcome of a request, or undefined if the cluster has no way to send it. */
-export type SendRequest = (request: TestRequest) => Pick<RequestResult, 'failure' | 'status' | 'server'> | undefined
+export type SendRequest = (request: TestRequest) => TrialResult | undefined
 
 /**
  * Returns the first request that the workload should answer. A request that fails is kept, so that a broken route makes
@@ -21,8 +27,10 @@ export function chooseTraffic(requests: readonly TestRequest[], send: SendReques
   for (const request of requests) {
     const result = send(request)
     if (result === undefined) continue
-    const { failure, status = 0 } = result
+    const { failure, status = 0, unenforcedPolicies = [] } = result
     if (failure?.policies !== undefined) return { request: undefined, refusingPolicies: failure.policies }
+    // A test that sent this request would be inconclusive.
+    if (unenforcedPolicies.length > 0) return { request: undefined, refusingPolicies: undefined, unenforcedPolicies }
     const isRedirect = status >= 300 && status < 400
     // The application may well answer 404 or 401 to a path that was taken from a route.
     const isDeclined = failure?.hop === 'container' && status >= 400 && status < 500
@@ -54,5 +62,9 @@ export const createSender =
   ({ url, isRouted }) => {
     // Manifests with an IngressClass bring their own controller, which the simulator does not run.
     if (isRouted && !cluster.options.ingress) return undefined
-    return cluster.request(url, isRouted ? { from: 'outside' } : {})
+    const result = cluster.request(url, isRouted ? { from: 'outside' } : {})
+    if (result.pod === undefined) return result
+    const [namespace] = result.server?.split('/') ?? []
+    const passed = listPassedPolicies(cluster.reader, { server: `${namespace}/${result.pod}` })
+    return { ...result, unenforcedPolicies: passed.filter(({ mayBlock }) => mayBlock).map(({ object }) => object) }
   }

@@ -12,6 +12,7 @@ import { endOnEarlierRefusal } from '#runtime/testing/engine/real-cluster'
 import { monitorDroppedCalls } from '#runtime/testing/engine/warnings/dropped-calls'
 import { monitorGuessedPeers } from '#runtime/testing/engine/warnings/guessed-peers'
 import { monitorStoredData } from '#runtime/testing/engine/warnings/stored-data'
+import { monitorUnenforcedPolicies } from '#runtime/testing/engine/warnings/unenforced-policies'
 
 export const MATCHER: FrontEnd = {
   ...USER_TEST,
@@ -25,6 +26,7 @@ export const MATCHER: FrontEnd = {
     monitorCommandWarnings,
     monitorDroppedCalls,
     monitorGuessedPeers,
+    monitorUnenforcedPolicies,
     monitorStoredData,
     endOnEarlierRefusal,
   ],

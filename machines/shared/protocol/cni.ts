@@ -18,6 +18,11 @@ export const VENDOR_POLICY_RESOURCES = [
   'networkpolicies.crd.projectcalico.org',
   'globalnetworkpolicies.crd.projectcalico.org',
 ]
+/** The kinds of policy that the simulator stores, but does not enforce. */
+export const UNENFORCED_POLICY_RESOURCES = [
+  ...VENDOR_POLICY_RESOURCES,
+  ...['admin', 'baselineadmin', 'cluster'].map((prefix) => `${prefix}networkpolicies.policy.networking.k8s.io`),
+]
 
 export type NetworkPolicyObject = ApiObject & { readonly spec?: networking.NetworkPolicySpec }
 

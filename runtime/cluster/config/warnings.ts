@@ -221,6 +221,15 @@ export const WARNINGS = {
     cure: 'Select pods by their labels, and give DNS a rule for port 53. If the rule is right for your cluster, turn the warning off for that policy.',
     subject: 'the policy, such as `NetworkPolicy/default/web`',
   },
+  'unenforced-policy': {
+    group: 'Setup',
+    meaning:
+      "A request passed a policy that the simulator does not enforce: one of Cilium's or Calico's own kinds, an AdminNetworkPolicy or a ClusterNetworkPolicy. That policy selects the pod that sent or received the request, so a real cluster may block the request.",
+    cure: 'Write the rules as a NetworkPolicy, leave the policy out of the test, or run the test on a real cluster.',
+    voidIf:
+      'the test itself sent the request, with `request`, `traffic` or `kubectl exec`, and the policy either has a rule that denies, or isolates a pod that no NetworkPolicy selects in that direction',
+    subject: 'the policy, such as `CiliumNetworkPolicy/default/web`',
+  },
   'written-object': {
     group: 'Setup',
     meaning:

@@ -31,6 +31,7 @@ import { monitorRedirectedTraffic } from './warnings/redirected-traffic.ts'
 import { monitorStoredData } from './warnings/stored-data.ts'
 import { monitorUndeclaredDependencies } from './warnings/undeclared-dependencies.ts'
 import { monitorUndeclaredPorts } from './warnings/undeclared-ports.ts'
+import { monitorUnenforcedPolicies } from './warnings/unenforced-policies.ts'
 import { monitorWrittenObjects } from './warnings/written-objects.ts'
 
 /** What one kind of test asks of its runs. */
@@ -75,6 +76,7 @@ export const USER_TEST: FrontEnd = {
     monitorUndeclaredDependencies,
     monitorDroppedCalls,
     monitorGuessedPeers,
+    monitorUnenforcedPolicies,
     monitorStoredData,
     monitorWrittenObjects,
     monitorInvariants,

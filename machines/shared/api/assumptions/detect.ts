@@ -1,6 +1,6 @@
 /** Finds the registered features that a stored object uses. */
 
-import { VENDOR_POLICY_RESOURCES } from '#protocol/cni'
+import { UNENFORCED_POLICY_RESOURCES } from '#protocol/cni'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 import type { ApiObject, core } from '#protocol/objects'
 import { hasValidCaBundle } from '../authentication/x509.ts'
@@ -211,10 +211,6 @@ const hasOwnKeyPair = (type: unknown, { metadata }: ApiObject): boolean =>
 const mayRatchetRules = (versions: unknown, { metadata: { generation = 1 } }: ApiObject): boolean =>
   generation > 1 && JSON.stringify(versions).includes('"x-kubernetes-validations"')
 
-const UNENFORCED_POLICY_RESOURCES = [
-  ...VENDOR_POLICY_RESOURCES,
-  ...['admin', 'baselineadmin', 'cluster'].map((prefix) => `${prefix}networkpolicies.policy.networking.k8s.io`),
-]
 const UNROUTED_RESOURCES = ['grpc', 'tls', 'tcp', 'udp'].map((prefix) => `${prefix}routes.gateway.networking.k8s.io`)
 
 const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
