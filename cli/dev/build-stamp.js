@@ -14,7 +14,7 @@ function hashSources() {
     readdirSync(join(ROOT, name), { recursive: true, withFileTypes: true }),
   )
     .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => relative(ROOT, join(parentPath, name)))
+    .map(({ parentPath, name }) => relative(ROOT, join(parentPath, name)).replaceAll('\\', '/'))
   const hash = createHash('sha256')
   for (const file of [...BUILD_CONFIG_FILES, ...sources.sort()])
     hash.update(`\0${file}\0`).update(readFileSync(join(ROOT, file)))

@@ -1,4 +1,5 @@
 /** Reports the error that ended a command. */
+import { getBuildVersion } from '../common/build-version.ts'
 import { describeError, EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../common/errors.ts'
 import { saveResultFile } from './results.ts'
 import { printErrorLine } from './terminal.ts'
@@ -12,7 +13,13 @@ export function reportError(thrown: unknown): number {
   }
   const failure = { name: 'internal error', messages: [message], kind: 'internal' }
   const args = process.argv.slice(2).map((argument) => argument.replace(/(?<=:\/\/).*@/, '***@'))
-  const file = saveResultFile(failure.name, { ...JSON.parse(recording), failure, args, stack })
+  const file = saveResultFile(failure.name, {
+    ...JSON.parse(recording),
+    build: getBuildVersion(),
+    failure,
+    args,
+    stack,
+  })
   const attachment = file === undefined ? stack : `Recording: ${file}`
   printErrorLine(`orrery: internal error: ${message}\n  ${INTERNAL_ERROR_ADVICE}\n  ${attachment}`)
   return exitCode

@@ -43,7 +43,7 @@ function traceRun({ cluster, recording }: RecordedRun): ClusterTrace {
     return traceRecording(cluster, recording)
   } catch (error) {
     throw new InvalidInputError(
-      `the run cannot be replayed: ${getErrorMessage(error)}. A replay needs deterministic code, and the same version of kube-orrery and the same scenario options as the recorded run.`,
+      `the run cannot be replayed: ${getErrorMessage(error)}. A replay needs deterministic code.`,
     )
   }
 }

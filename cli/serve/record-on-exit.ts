@@ -2,6 +2,7 @@
 
 import { getErrorMessage } from '#actor-model/base/error-message'
 import type { Cluster } from '#runtime/cluster/cluster'
+import { getBuildVersion } from '../common/build-version.ts'
 import { InvalidInputError } from '../common/errors.ts'
 import { recordCluster } from '../input/config.ts'
 import { onExit } from '../output/on-exit.ts'
@@ -11,7 +12,8 @@ import { updateOwnerOnlyFile } from '../output/private-file.ts'
 /** @throws {InvalidInputError} When the file cannot be written, or is one of the `inputs`. */
 export function recordOnExit(cluster: Cluster, file: string, inputs: readonly string[]): void {
   assertSafeOutputs({ record: file }, inputs)
-  const save = () => updateOwnerOnlyFile(file, () => JSON.stringify(recordCluster(cluster)))
+  const build = getBuildVersion()
+  const save = () => updateOwnerOnlyFile(file, () => JSON.stringify({ ...recordCluster(cluster), build }))
   try {
     save()
   } catch (error) {

@@ -112,10 +112,6 @@ const RECORDINGS: readonly StoredRecording[] = [
   },
 ]
 
-/** These recordings of clusters without nodes do not open yet. */
-const isDiverging = (release: string, { file }: StoredRecording): boolean =>
-  release === '62b81a953' && ['without-nodes.json', 'token.txt', 'searched.json', 'model.json'].includes(file)
-
 describe.each(readdirSync(beside('files')))('the files of %s', (release) => {
   const stored = (file: string): string => beside(`files/${release}/${file}`)
 
@@ -131,14 +127,14 @@ describe.each(readdirSync(beside('files')))('the files of %s', (release) => {
       expect(code).toBe(failure === undefined ? 0 : 1)
     })
 
-    test.skipIf(isDiverging(release, recording))('the run ends with the recorded objects', async () => {
+    test('the run ends with the recorded objects', async () => {
       const opened = await recordInput(paths, {})
       const cluster = await createClusterForReplay(opened.recording.setting, paths[1], undefined)
       replayRecording(cluster.system, opened.recording)
       expectObjects(cluster)
     })
 
-    test.skipIf(isDiverging(release, recording))('why and draw show the run', async () => {
+    test('why and draw show the run', async () => {
       const [object, cause] = why
       const explanation = await runCliCommand(whyCommand(), object, ...paths)
       expect(explanation).toMatchObject({ code: 0, out: expect.stringContaining(cause) })

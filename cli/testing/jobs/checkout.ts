@@ -1,36 +1,15 @@
 /** Ensures that a queue worker runs the same code and manifests as the submitting command, and only from its own checkout. */
 
-import { createHash } from 'node:crypto'
-import { readdirSync, readFileSync, realpathSync } from 'node:fs'
-import { isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { realpathSync } from 'node:fs'
+import { isAbsolute, relative, sep } from 'node:path'
 import { tryCall } from '#actor-model/base/try-call'
+import { hashFiles } from '../../common/build-version.ts'
 import { isFile, isInside } from '../../common/confine.ts'
 import { InvalidInputError } from '../../common/errors.ts'
-import { PACKAGE_ROOT, PACKAGE_VERSION } from '../../common/package-root.ts'
+import { digestModule } from '../../input/code-digest.ts'
 import { listRepositoryRoots } from '../../input/gitops/repository.ts'
 import { InputWatcher, readVersion } from '../../input/input-watcher.ts'
-import { createImportResolver, isInstalledFile } from '../../input/project-imports.ts'
 import type { InputDigests, JobContext } from './types.ts'
-
-const IMPORT = /\b(?:from|import|require)\s*\(?\s*['"]([^'"\n]+)['"]/g
-
-function hashFiles(files: Iterable<string>): string {
-  const hash = createHash('sha256')
-  // An `InputWatcher` hashes each file that is read, and ignores a path that is given as a Buffer.
-  for (const file of files) hash.update(`${readFileSync(Buffer.from(file), 'latin1').replaceAll('\r\n', '\n')}\0`)
-  return hash.digest('hex')
-}
-
-/** Returns the package version with a digest of its code, because two builds of one version can differ. */
-export function getBuildVersion(): string {
-  const folders = import.meta.url.endsWith('.ts') ? ['cli', 'machines', 'runtime'] : ['dist/cli', 'dist/node']
-  const files = folders.flatMap((folder) =>
-    readdirSync(join(PACKAGE_ROOT, folder), { recursive: true, encoding: 'utf8' })
-      .filter((file) => /\.[jt]s$/.test(file))
-      .map((file) => join(PACKAGE_ROOT, folder, file)),
-  )
-  return `${PACKAGE_VERSION}+${hashFiles(files.sort()).slice(0, 8)}`
-}
 
 /** @throws {InvalidInputError} Unless the file, after following links, is project code below the working directory. */
 function toCheckoutPath(file: string): string {
@@ -53,19 +32,10 @@ export const confineToCheckout = ({ config, scenario, programs, ...context }: Jo
 
 /** Returns a digest of the config file and of the scenario file. Each includes what it imports from the project. */
 export function digestCodeFiles({ config, scenario }: JobContext): Record<string, string> {
-  const digest = (entry: string): string => {
-    const files = new Set([resolve(entry)])
-    for (const file of files) {
-      const resolveImport = createImportResolver(file)
-      for (const [, specifier = ''] of readFileSync(file, 'utf8').matchAll(IMPORT)) {
-        const found = resolveImport(specifier)
-        if (found !== undefined && isFile(found) && !isInstalledFile(found)) files.add(found)
-      }
-    }
-    return hashFiles(files)
-  }
   return Object.fromEntries(
-    [config, scenario?.file || undefined].flatMap((file) => (typeof file === 'string' ? [[file, digest(file)]] : [])),
+    [config, scenario?.file || undefined].flatMap((file) =>
+      typeof file === 'string' ? [[file, digestModule(file)]] : [],
+    ),
   )
 }
 

@@ -4,9 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import type { Queue, QueueEvents } from 'bullmq'
 import { getErrorMessage } from '#actor-model/base/error-message'
+import { getBuildVersion } from '../../common/build-version.ts'
 import { InvalidInputError } from '../../common/errors.ts'
 import { printErrorLine } from '../../output/terminal.ts'
-import { confineToCheckout, digestCodeFiles, findDifferentInput, getBuildVersion } from './checkout.ts'
+import { confineToCheckout, digestCodeFiles, findDifferentInput } from './checkout.ts'
 import {
   connectToRedis,
   getCheckKey,

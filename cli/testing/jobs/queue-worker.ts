@@ -4,9 +4,10 @@ import { hostname } from 'node:os'
 import { deserialize, serialize } from 'node:v8'
 import { LRUCache } from 'lru-cache'
 import { getErrorMessage } from '#actor-model/base/error-message'
+import { getBuildVersion } from '../../common/build-version.ts'
 import { describeError, InvalidInputError } from '../../common/errors.ts'
 import { pluralize, printErrorLine, printLine } from '../../output/terminal.ts'
-import { confineToCheckout, digestCodeFiles, findDifferentInput, getBuildVersion } from './checkout.ts'
+import { confineToCheckout, digestCodeFiles, findDifferentInput } from './checkout.ts'
 import {
   connectToRedis,
   getCheckKey,

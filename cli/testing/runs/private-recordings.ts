@@ -12,6 +12,7 @@ import { listRecordedPlans } from '../../helm/plan-store.ts'
 import { getOutputRedactor, isReplayToken } from '../../output/filter.ts'
 import { saveResultFile, saveTemporaryResultFile } from '../../output/results.ts'
 import { printErrorLine } from '../../output/terminal.ts'
+import { addOrigin } from './origin.ts'
 import type { RunRecording } from './recording-setup.ts'
 import { decodeReplayToken, encodeReplayToken } from './token.ts'
 
@@ -53,7 +54,8 @@ function saveOutsideResults(recording: RunRecording): string {
  * Saves a recording, and returns the argument for `orrery replay`. If the results folder cannot be written, that is a
  * token, or for a recording with Secrets the path of a temporary file.
  */
-export function saveReplayArgument(recording: RunRecording): string {
+export function saveReplayArgument(run: RunRecording): string {
+  const recording = addOrigin(run)
   const file = saveResultFile(getName(recording), recording)
   if (file !== undefined) return file
   return holdsSecrets(recording) ? saveOutsideResults(recording) : encodeReplayToken(recording)
@@ -65,8 +67,8 @@ export function replacePrivateTokens<T extends object>(result: T): T {
     // `JSON.stringify` throws on a bigint, which the events of a user's state machine may contain.
     if (typeof item === 'bigint') return `${item}n`
     if (key !== 'token' || typeof item !== 'string' || !isReplayToken(item)) return item
-    const recording = decodeReplayToken(item) as RunRecording
-    if (!holdsSecrets(recording)) return item
+    const recording = addOrigin(decodeReplayToken(item) as RunRecording)
+    if (!holdsSecrets(recording)) return encodeReplayToken(recording)
     return saveResultFile(getName(recording), recording) ?? saveOutsideResults(recording)
   }
   return JSON.parse(JSON.stringify(result, replacer))

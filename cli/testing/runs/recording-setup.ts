@@ -123,6 +123,10 @@ export type RecordedTest =
     }
 
 export interface RunRecording extends Recording<RecordedClusterSetup> {
+  /** The build that wrote the recording, such as `0.2.0+1a2b3c4d`. Version 0.1.0 wrote none. */
+  readonly build?: string
+  /** A digest of the test's file and of what that imports from the project. Version 0.1.0 wrote none. */
+  readonly codeDigest?: string
   /** The test that made the recording. Absent if the run checked nothing, as under `orrery serve`. */
   readonly test?: RecordedTest
   /** The recorded failure, which the inspector displays. A replay computes its own verdict. */
@@ -236,6 +240,7 @@ function isPlainData(value: unknown): boolean {
  *
  * @param file The scenario file named on the command line, or the scenario itself. No other code is ever loaded.
  * @param config Supplies the machines and controllers that the recorded run took from a config file.
+ * @param options.isQuiet Omits the notice about another version of Node.js.
  * @throws {InvalidInputError} When the recording needs a scenario that `file` does not export, or its options are
  *   invalid.
  */
@@ -243,11 +248,12 @@ export async function createClusterForReplay(
   setting: RecordedClusterSetup,
   file: string | Scenario | undefined,
   config: Config | undefined,
+  { isQuiet = false } = {},
 ): Promise<Cluster> {
   try {
     const programs = listRecordedPrograms(setting)
     const versionChange = describeNodeVersionChange(programs.map(({ program }) => program))
-    if (versionChange !== undefined) printErrorLine(`The replay may differ: ${versionChange}.`)
+    if (versionChange !== undefined && !isQuiet) printErrorLine(`The replay may differ: ${versionChange}.`)
     if (!isScenarioReference(setting)) {
       const lacksProgram = programs.some(({ program }) => findProgram(program) === undefined)
       // Loading a scenario registers the programs in its options.

@@ -51,7 +51,7 @@ export function replayRecording(
     // The recorded failure can also come from an operation, such as starting a machine, rather than from a step.
     if (mayBeRecordedFailure(error)) return
     throw new InvalidInputError(
-      `the recording cannot be replayed: ${getErrorMessage(error)}. It needs the kube-orrery version and the scenario options that produced it.`,
+      `the recording cannot be replayed: ${getErrorMessage(error)}. A replay needs deterministic code.`,
     )
   }
 }
@@ -69,9 +69,7 @@ export function readRecording(text: string): RunRecording {
       content.startsWith('{') ? parseJsonInput(content) : decodeReplayToken(content)
     ) as Partial<RunRecording> | null
     if (typeof recording?.version === 'number' && recording.version !== RECORDING_VERSION)
-      throw new InvalidReplayTokenError(
-        `the recording has version ${recording.version}; this orrery reads version ${RECORDING_VERSION}. Run the test again to record it anew, or replay it with the kube-orrery that recorded it.`,
-      )
+      throw new InvalidReplayTokenError(describeOtherFormat(recording.version, recording.build))
     if (recording === null || !isComplete(recording))
       throw new InvalidReplayTokenError('not a complete recording; use one from orrery run, test or check')
     registerUntrustedText([recording.setting, recording.operations, recording.failure?.name])
@@ -88,12 +86,25 @@ export function readRecording(text: string): RunRecording {
   }
 }
 
+function describeOtherFormat(version: number, build: unknown): string {
+  const formats = `the recording has version ${version}; this orrery reads version ${RECORDING_VERSION}.`
+  if (version < RECORDING_VERSION)
+    return `${formats} Run the test again to record it anew, or replay it with the kube-orrery that recorded it.`
+  const name = v.is(buildSchema, build) ? ` (${build})` : ''
+  return `${formats} A newer kube-orrery${name} wrote it. Upgrade kube-orrery to open it.`
+}
+
+/** Messages quote the name of the build. */
+const buildSchema = v.pipe(v.string(), v.regex(/^[\w.+-]{1,64}$/))
+
 function isComplete(recording: Partial<RunRecording>): recording is RunRecording {
   const { version, seed, setting, operations, end, failure } = recording
   return (
     [version, seed, end?.at, end?.count, end?.steps].every(Number.isFinite) &&
     typeof setting === 'object' &&
     Array.isArray(operations) &&
+    operations.every((entry) => Number.isFinite(entry?.at) && typeof entry.operation?.op === 'string') &&
+    v.is(v.optional(buildSchema), recording.build) &&
     v.is(v.optional(recordedModelSchema), recording.model) &&
     (failure === undefined ||
       (Array.isArray(failure?.messages) &&

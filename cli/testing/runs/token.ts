@@ -4,7 +4,8 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { describeExceededLimit, LIMITS } from '#actor-model/options/limits'
 import type { Recording } from '#runtime/actor-system/replay/record'
 
-const TOKEN_PREFIX = 'orrery1.'
+const TOKEN_FORMAT = 1
+const TOKEN_PREFIX = `orrery${TOKEN_FORMAT}.`
 const CORRUPT_MESSAGE = 'the token is truncated or corrupt: copy all of it'
 const SHORTER_RUN = 'Record a shorter run.'
 
@@ -18,6 +19,8 @@ export const encodeReplayToken = (recording: Recording): string =>
 
 /** @throws {InvalidReplayTokenError} When the token is malformed, truncated or too large. */
 export function decodeReplayToken(token: string): Recording {
+  if (Number(/^orrery(\d+)\./.exec(token)?.[1]) > TOKEN_FORMAT)
+    throw new InvalidReplayTokenError('a newer kube-orrery wrote this token. Upgrade kube-orrery to open it.')
   if (!token.startsWith(TOKEN_PREFIX))
     throw new InvalidReplayTokenError(`not a replay token: expected the prefix "${TOKEN_PREFIX}"`)
   const json = inflate(Buffer.from(token.slice(TOKEN_PREFIX.length), 'base64url'))

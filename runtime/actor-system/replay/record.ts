@@ -86,7 +86,7 @@ export function replayRecording(
 }
 
 /** Finds the external actors whose responses were recorded. Replay binds them so that calls to them are not refused. */
-const findExternalAddresses = ({ operations }: Recording): ReadonlySet<Address> => {
+export const findExternalAddresses = ({ operations }: Recording): ReadonlySet<Address> => {
   const addresses = new Set(operations.flatMap(({ operation }) => (operation.op === 'respond' ? [operation.from] : [])))
   for (const { operation } of operations) if (operation.op === 'bindExternal') addresses.delete(operation.address)
   return addresses

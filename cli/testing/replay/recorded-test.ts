@@ -1,14 +1,9 @@
 /** Runs the test of a recording again, so that a replay judges the present code instead of repeating an old verdict. */
 
-import { isDeepStrictEqual } from 'node:util'
-import { formatSimulatedTime } from '#actor-model/options/duration'
-import { findProgram, getCodeHash } from '#protocol/program-registry'
-import type { Recording } from '#runtime/actor-system/replay/record'
 import { runTaskSync } from '#runtime/testing/engine/task'
 import {
   addVoidChecks,
   createDiagnostic,
-  createWarning,
   judge,
   listVoidChecks,
   type RunResult,
@@ -16,31 +11,26 @@ import {
 } from '#runtime/testing/engine/verdict'
 import { runLocalSearch, runSearch } from '#runtime/testing/search/search'
 import { InvalidInputError } from '../../common/errors.ts'
-import { digestRelease } from '../../helm/answers.ts'
 import { createClusterForManifests } from '../../input/apply-manifests.ts'
-import { type Config, restoreConfigCode } from '../../input/config.ts'
-import {
-  describeNodeVersionChange,
-  type ImageProgram,
-  replacePrograms,
-  requireRecordedPrograms,
-} from '../../input/programs.ts'
+import { restoreConfigCode } from '../../input/config.ts'
+import { type ImageProgram, replacePrograms, requireRecordedPrograms } from '../../input/programs.ts'
 import { pluralize } from '../../output/terminal.ts'
-import { repeatExperiment } from '../../testing/jobs/manifest-jobs.ts'
-import { listLifecycleScenarios } from '../../testing/operator/manifests.ts'
-import { withOmissions } from '../../testing/runs/declared-tests.ts'
-import { describeModelRun } from '../../testing/runs/model-run.ts'
-import { replayModelPath } from '../../testing/runs/recorded-model.ts'
+import { repeatExperiment } from '../jobs/manifest-jobs.ts'
+import { listLifecycleScenarios } from '../operator/manifests.ts'
+import { withOmissions } from '../runs/declared-tests.ts'
+import { describeModelRun } from '../runs/model-run.ts'
+import { describeOtherBuild, isFromThisBuild } from '../runs/origin.ts'
+import { replayModelPath } from '../runs/recorded-model.ts'
 import {
   findScenario,
   listProgramsFromFlags,
-  listRecordedPrograms,
   type RecordedTest,
   type RunRecording,
   recordModelPath,
-} from '../../testing/runs/recording-setup.ts'
-import { ScenarioRunner } from '../../testing/runs/run-scenario.ts'
-import { recordReadinessRun, runReadinessTest } from '../../testing/runs/until.ts'
+} from '../runs/recording-setup.ts'
+import { ScenarioRunner } from '../runs/run-scenario.ts'
+import { recordReadinessRun, runReadinessTest } from '../runs/until.ts'
+import { hasFailed, hasTestChanged, type TrustedCode, warnOfChanges } from './changes.ts'
 
 /** The verdict on a new run of a recorded test, and the recording of that run. */
 export interface RepeatedTest {
@@ -50,17 +40,37 @@ export interface RepeatedTest {
   readonly checked?: boolean
 }
 
-/** The code that the user has named on the command line. A recording never loads code by itself. */
-interface TrustedCode {
-  /** The scenario or test file. */
-  readonly file: string | undefined
-  readonly operatorCommand: string | undefined
-  readonly config: Config | undefined
-  readonly programs: readonly ImageProgram[]
+/**
+ * Runs the test again, and adds to its verdict how the new run differs from the recording.
+ *
+ * @returns Undefined if the test needs a file or an operator that `code` lacks.
+ */
+export async function repeatRecordedTest(
+  original: RunRecording,
+  test: RecordedTest,
+  code: TrustedCode,
+): Promise<RepeatedTest | undefined> {
+  const repeated = await runRecordedTest(original, test, code)
+  if (repeated === undefined) return undefined
+  const { recording } = repeated
+  // An operator's timing is not recorded, so its runs always differ.
+  const changes = code.operatorCommand === undefined ? warnOfChanges(original, recording) : []
+  // The option `warnings` does not apply, because the replay of a test that has been fixed always differs.
+  const verdict = { ...repeated.verdict, warnings: [...changes, ...repeated.verdict.warnings] }
+  const hasLostFailure = hasFailed(original) && verdict.ok && !isFromThisBuild(original)
+  if (!hasLostFailure || (await hasTestChanged(original, recording, code))) return { ...repeated, verdict }
+  const reason = createDiagnostic({
+    kind: 'coverage',
+    property: 'replay',
+    seed: original.seed,
+    message: `the recorded failure did not recur, but ${describeOtherBuild(original)}. A race may only have moved. Run the test again, with its whole fault search.`,
+    details: ['The recorded run ended with:', ...(original.failure?.messages ?? [])],
+  })
+  return { ...repeated, verdict: { ...verdict, status: 'inconclusive', ok: false, inconclusive: [reason] } }
 }
 
-/** @returns Undefined if the test needs a file or an operator that `code` lacks. */
-export async function repeatRecordedTest(
+/** Like `repeatRecordedTest`, but does not compare the new run with the recording. */
+export async function runRecordedTest(
   original: RunRecording,
   test: RecordedTest,
   code: TrustedCode,
@@ -72,26 +82,7 @@ export async function repeatRecordedTest(
   if (hasOperator && operatorCommand === undefined) return undefined
   const isGiven = ({ image }: ImageProgram) => code.programs.some((each) => each.image === image)
   requireRecordedPrograms(listProgramsFromFlags(original).filter((each) => !isGiven(each)))
-  const repeated = await runAgain(original, withPrograms(test, code.programs), code)
-  // An operator's timing is not recorded, so its runs always differ.
-  if (repeated === undefined || hasOperator) return repeated
-  const { verdict } = repeated
-  const changes = listProgramChanges(original, repeated.recording)
-  const divergence = describeDivergence(original, repeated.recording)
-  if (divergence !== undefined) changes.push(divergence.message)
-  if (changes.length === 0) return repeated
-  const atMs = divergence?.atMs ?? 0
-  const warning = createWarning({
-    id: 'changed-replay',
-    property: 'replay',
-    seed: original.seed,
-    atMs,
-    message: `The replay differs from the recording: ${changes.join('; ')}.`,
-    why: 'The verdict is that of the new run, and not of the recorded one.',
-    fix: 'nothing, if you are checking a fix. To see the original failure, replay with the code that was recorded.',
-  })
-  // The option `warnings` does not apply, because the replay of a test that has been fixed always differs.
-  return { ...repeated, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } }
+  return runAgain(original, withPrograms(test, code.programs), code)
 }
 
 function withPrograms(test: RecordedTest, programs: readonly ImageProgram[]): RecordedTest {
@@ -165,42 +156,4 @@ function confirmVoidChecks(verdict: Verdict, replayed: RunResult, runner: Scenar
 function repeatSearch(runner: ScenarioRunner): Verdict {
   const verdict = runner.withStrategy((strategy) => runSearch(strategy))
   return { ...verdict, failures: verdict.failures.map(({ recording, ...failure }) => failure) }
-}
-
-/** Says how the programs of the new run, or the Node.js that runs them, differ from the recorded ones. */
-function listProgramChanges(original: RunRecording, repeated: RunRecording): string[] {
-  const recorded = listRecordedPrograms(original.setting).map(({ program }) => program)
-  const changes = new Set<string>()
-  for (const { program } of listRecordedPrograms(repeated.setting)) {
-    const name = JSON.stringify(program.name)
-    const { hash } = findProgram(program) ?? program
-    if (!recorded.some((each) => getCodeHash(each.hash) === getCodeHash(hash)))
-      changes.add(`the program ${name} differs from the one in the recording`)
-    else if (!recorded.some((each) => each.hash === hash))
-      changes.add(`the package of the program ${name} has the same code as in the recording, but other files differ`)
-  }
-  const versionChange = describeNodeVersionChange(recorded)
-  return versionChange === undefined ? [...changes] : [...changes, versionChange]
-}
-
-/** The compressed bytes of a Helm release depend on the operating system and on the version of zlib. */
-const toComparable = (recording: Recording): Recording =>
-  JSON.parse(
-    JSON.stringify(recording, (key, value) =>
-      key === 'release' && typeof value === 'string' ? digestRelease(value) : value,
-    ),
-  )
-
-/** Describes where a new run first differs from its recording. Returns undefined if they are identical. */
-function describeDivergence(original: Recording, repeated: Recording): { atMs: number; message: string } | undefined {
-  const [before, after] = [toComparable(original), toComparable(repeated)]
-  const index = before.operations.findIndex((operation, i) => !isDeepStrictEqual(operation, after.operations[i]))
-  const position = index < 0 ? before.operations.length : index
-  const [recorded, actual] = [before.operations[position], after.operations[position]]
-  if (recorded === undefined && actual === undefined && isDeepStrictEqual(before.end, after.end)) return undefined
-  const atMs = Math.min(recorded?.at ?? before.end.at, actual?.at ?? after.end.at)
-  const place =
-    recorded === undefined && actual === undefined ? 'the end of the test' : `command or fault number ${position + 1}`
-  const message = `the two runs had diverged by ${formatSimulatedTime(atMs)}, as seen at ${place}`
-  return { atMs, message }
 }
