@@ -172,7 +172,7 @@ export class RunConditions {
       // A change to a variable of the script triggers no observer, so the condition is evaluated one last time.
       this.run.guard(verify)()
     }
-    return refuseUnknownMembers({ stop }, 'the handle of always', { cures: { end: 'Write stop().' } })
+    return refuseUnknownMembers({ stop }, 'the handle of always')
   }
 
   /** Evaluates the condition now and after each change, until it is true. It must be true in some run of the test. */

@@ -257,10 +257,11 @@ export const checkScenarioEntries = {
   until: v.optional(durationSchema),
 }
 
-const faultProfileSchema = closedObject(
-  { kinds: v.optional(v.array(v.string())), every: checkScenarioEntries.every, until: checkScenarioEntries.until },
-  { everyMs: "write every: '30s'", untilMs: "write until: '5m'" },
-)
+const faultProfileSchema = closedObject({
+  kinds: v.optional(v.array(v.string())),
+  every: checkScenarioEntries.every,
+  until: checkScenarioEntries.until,
+})
 
 /** A downtime needs a write of the script, and a disconnection a spawned actor, so they exist only as points. */
 const canBeRandom = (kind: string): boolean => kind !== 'downtime' && kind !== 'disconnect'
