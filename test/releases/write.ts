@@ -39,9 +39,12 @@ function orrery(exitCode: number, line: string): string {
 function record(file: string, line: string): void {
   fs.rmSync('orrery-results', { recursive: true, force: true })
   orrery(1, line)
-  const recording = fs.globSync('orrery-results/*.json').sort()[0]
+  const recording = fs
+    .readdirSync('orrery-results')
+    .sort()
+    .find((each) => each.endsWith('.json'))
   if (recording === undefined) throw new Error(`orrery ${line} saved no recording`)
-  fs.writeFileSync(join(target, file), fs.readFileSync(recording))
+  fs.writeFileSync(join(target, file), fs.readFileSync(join('orrery-results', recording)))
 }
 
 record('without-nodes.json', 'run without-nodes.ts')

@@ -22,7 +22,7 @@ export function filterTestErrors({ task }: Pick<TestContext, 'task'>): void {
 export function filterPlainTests(): void {
   // Each retry of a test has a new list of hooks.
   const filteredHookLists = new WeakSet<object>()
-  const addFilter = (test: RunnerTestCase): void => {
+  const addFilter = (test: RunnerTestCase & { readonly onFailed?: object }): void => {
     const isFiltered = test.onFailed !== undefined && filteredHookLists.has(test.onFailed)
     // A scenario or model filters its errors with its own list of values.
     if (isFiltered || findTestRedactor() !== undefined) return

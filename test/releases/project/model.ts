@@ -1,3 +1,4 @@
+import type { Cluster } from 'kube-orrery'
 import { createMachine } from 'xstate'
 
 /** The event `remove` deletes the wrong ConfigMap, so the model fails. */

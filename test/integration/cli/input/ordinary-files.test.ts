@@ -76,7 +76,7 @@ test('apply, the simulated kubectl, its patches and charts read the same object'
     EXPECTED_POD,
   )
   cluster.kubectl(['patch', 'pod/shop', '-p', 'metadata: {labels: {<<: {a: 1e999, b: x}, b: 2001-01-01}}'])
-  expect(cluster.pod('shop').object.metadata.labels).toMatchObject({ a: '1e999', b: '2001-01-01' })
+  expect(cluster.pod('shop').object?.metadata.labels).toMatchObject({ a: '1e999', b: '2001-01-01' })
   expect(readUnvalidatedManifests(POD, profile, 'default')).toMatchObject([{ object: EXPECTED_POD }])
 })
 

@@ -3,8 +3,7 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { formatDiagnostics } from '#runtime/testing/engine/verdict'
 import type { ScenarioContext } from '#runtime/testing/scenario/context'
-import type { ScenarioBody } from '#runtime/testing/scenario/scenario'
-import { listFindings, runOnFork } from '../findings.ts'
+import { listFindings, runOnFork, type Steps } from '../findings.ts'
 import { deployed } from '../fixtures.ts'
 
 const base = deployed.fork()
@@ -15,19 +14,19 @@ base.run('2s')
 type Check = (cluster: Cluster) => boolean
 const isAvailable: Check = (c) => c.deployment('web').available
 const VOID = ['inconclusive: stale-status']
-const find = (body: ScenarioBody): string[] => listFindings(runOnFork(base, body))
+const find = (body: Steps): string[] => listFindings(runOnFork(base, body))
 
-function assertAfter(faults: readonly ScenarioBody[], check: Check): string[] {
+function assertAfter(faults: readonly Steps[], check: Check): string[] {
   return find((t) => {
     for (const fault of faults) fault(t)
     t.run('20s')
     t.assert(check(t.cluster))
   })
 }
-const loseNode: ScenarioBody = (t) => t.faults.powerOff('node-1')
-const loseControlPlane: ScenarioBody = (t) => t.faults.powerOff('cp-1')
+const loseNode: Steps = (t) => t.faults.powerOff('node-1')
+const loseControlPlane: Steps = (t) => t.faults.powerOff('cp-1')
 
-describe.each<[string, ScenarioBody]>([
+describe.each<[string, Steps]>([
   ['the control plane', loseControlPlane],
   ['etcd', (t) => t.faults.stop('etcd')],
   ['the node lifecycle controller', (t) => t.faults.stop('node-lifecycle-controller')],
@@ -61,7 +60,7 @@ test.each<[string, Check]>([
 })
 
 test('a wrong status that is read, but not asserted on at that time, is only a warning', () => {
-  const print: ScenarioBody = (t) => void isAvailable(t.cluster)
+  const print: Steps = (t) => void isAvailable(t.cluster)
   expect(assertAfter([loseControlPlane, loseNode, print], () => true)).toEqual(['warning: stale-status'])
 })
 
@@ -78,7 +77,7 @@ test('the pods of the cluster itself count as running', () => {
 })
 
 describe('an always', () => {
-  const watch = (check: Check, during: ScenarioBody): string[] =>
+  const watch = (check: Check, during: Steps): string[] =>
     find((t) => {
       const handle = t.always('x', check)
       during(t)
@@ -86,7 +85,7 @@ describe('an always', () => {
     })
 
   test('is void if its pods die while nothing is written, although the control plane is back at its end', () => {
-    const outage: ScenarioBody = (t) => {
+    const outage: Steps = (t) => {
       t.faults.stop('etcd')
       t.run('2s')
       loseNode(t)

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { ClusterPredicate } from '#runtime/testing/engine/evaluation/condition'
 import { formatDiagnostics } from '#runtime/testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
-import { listFindings, runOnFork } from '../findings.ts'
+import { listFindings, runOnFork, type Steps } from '../findings.ts'
 import { configMap, deployed } from '../fixtures.ts'
 
 const base = deployed.fork()
@@ -100,15 +100,15 @@ describe('an assertion about an empty list', () => {
 
 const VOID = ['inconclusive: wrong-namespace']
 const WARNED = ['warning: wrong-namespace']
-const find = (body: ScenarioBody): string[] => listFindings(runOnFork(base, body))
+const find = (body: Steps): string[] => listFindings(runOnFork(base, body))
 
 describe('a check of the pods in a namespace that never had any', () => {
   const areAllUp: ClusterPredicate = (c) => c.pods(shop).every(isUp)
-  const restrict: ScenarioBody = (t) => t.kubectl('label namespace shop pod-security.kubernetes.io/enforce=restricted')
-  const runPod: ScenarioBody = (t) => t.kubectl.attempt('run api --image=nginx -n shop')
-  const deploy: ScenarioBody = (t) => [t.kubectl('create deployment api --image=nginx -n shop'), t.run('1s')]
+  const restrict: Steps = (t) => t.kubectl('label namespace shop pod-security.kubernetes.io/enforce=restricted')
+  const runPod: Steps = (t) => t.kubectl.attempt('run api --image=nginx -n shop')
+  const deploy: Steps = (t) => [t.kubectl('create deployment api --image=nginx -n shop'), t.run('1s')]
 
-  test.each<[string, ScenarioBody, string[]]>([
+  test.each<[string, Steps, string[]]>([
     ['nothing has tried to create one', () => undefined, VOID],
     ['only another kind was created there', (t) => t.apply(configMap('a'), shop), VOID],
     ['Pod Security has refused a pod', (t) => [restrict(t), runPod(t)], WARNED],
@@ -147,11 +147,11 @@ describe('a check of the pods in a namespace that never had any', () => {
 
 describe('the output of kubectl get', () => {
   const assertEmpty =
-    (line: string): ScenarioBody =>
+    (line: string): Steps =>
     (t) =>
       t.assert(!t.kubectl(line).includes('Pending'))
 
-  test.each<[string, ScenarioBody, string[]]>([
+  test.each<[string, Steps, string[]]>([
     ['never existed', assertEmpty('get pods -n shpo'), VOID],
     ['never existed, with a selector', assertEmpty('get pods -n shpo -l app=web'), VOID],
     ['never existed, with several kinds', assertEmpty('get all -n shpo'), VOID],

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest'
 import { runTest } from '#runtime/testing/engine/run'
 import { judge } from '#runtime/testing/engine/verdict'
-import type { ScenarioBody } from '#runtime/testing/scenario/scenario'
-import { listFindings, runOnFork } from '../findings.ts'
+import { listFindings, runOnFork, type Steps } from '../findings.ts'
 import { deployed } from '../fixtures.ts'
 
 const labelled = deployed.fork()
@@ -57,8 +56,8 @@ test('a command needs to select something only once, in any run', () => {
 
 const VOID = ['inconclusive: kubectl']
 const WARNED = ['warning: kubectl']
-const check: ScenarioBody = (t) => t.assert(t.exists('deployment/web'))
-const find = (body: ScenarioBody): string[] => listFindings(runOnFork(labelled, body))
+const check: Steps = (t) => t.assert(t.exists('deployment/web'))
+const find = (body: Steps): string[] => listFindings(runOnFork(labelled, body))
 
 test.each([
   ['delete pods -l app=wbe', VOID],
@@ -76,7 +75,7 @@ test.each([
   expect(find((t) => [t.kubectl(line), check(t)])).toEqual(findings)
 })
 
-test.each<[string, ScenarioBody, string[]]>([
+test.each<[string, Steps, string[]]>([
   [
     'an active always',
     (t) => [t.always('x', (c) => c.exists('deployment/web')), t.kubectl('delete pods -l app=wbe')],
