@@ -17,7 +17,9 @@ export function indexTemplate(text: string): (output: string) => number {
     nextStart += lines.length - 1
     return { start, lines }
   })
-  const occurrences = documents.flatMap((document) => Array.from(new Set(document.lines), (line) => ({ line, document })))
+  const occurrences = documents.flatMap((document) =>
+    Array.from(new Set(document.lines), (line) => ({ line, document })),
+  )
   const occurrencesByLine = groupToMap(occurrences, ({ line }) => line)
   return (output) => {
     const rendered = new Set(output.split(/\r?\n/))
