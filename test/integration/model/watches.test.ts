@@ -85,6 +85,18 @@ test.each([0, 1_000])('a step that changes the context is watched, with a window
   expect(warnings).toMatchObject([{ id: 'state-lapse:present' }])
 })
 
+test.each([{}, 'up'])('with the transition %j, a condition is called as often if warnings are off', async (restart) => {
+  async function countCalls(level: 'warn' | 'off'): Promise<number> {
+    let calls = 0
+    const up = (c: Cluster): boolean => ++calls > 0 && hasNote(c)
+    const machine = createMachine({ initial: 'up', states: { up: { on: { restart } } } })
+    const warnings = { '*': level }
+    await runModel({ ...options, machine, events: { restart: recreateNote }, states: { up }, warnings })
+    return calls
+  }
+  expect(await countCalls('off')).toBe(await countCalls('warn'))
+})
+
 test.each(['up', { target: 'up', reenter: true }])('the transition %j lets a state lapse', async (restart) => {
   const machine = createMachine({ initial: 'up', states: { up: { on: { restart } } } })
   const model = { ...options, machine, events: { restart: recreateNote }, states: { up: hasNote }, lookAhead: 0 }

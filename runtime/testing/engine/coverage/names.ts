@@ -377,7 +377,7 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
             : `No ${interceptor?.countsEvent ? 'request or watch event' : 'request'} matched the fault while it was active. Check its target, or add requests or traffic for it to affect.`
         const explanation = reason === undefined ? `. ${hint}` : `: ${reason}`
         const problem = `the fault "${description}" never fired, so it was not tested${explanation}`
-        // An unfired fault that needs no request or pod is only a warning: its target may have been down already.
+        // An unfired fault that needs no request or pod gets a warning's ID, so that a test can allow a target that is down.
         const awaitsRequests = (getAnyTrigger(fault) ?? interceptor ?? findRejection) !== undefined
         const check = createNameCheck(`fault ${description}`, injected > 0 ? undefined : problem, {
           mayBeUnreached: ahead.has(description),
@@ -439,7 +439,7 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
 
   /**
    * Checks that each profile of the option `images`, which describes how a container behaves, has matched a container,
-   * and that its program has started. An unused profile without a program is only a warning.
+   * and that its program has started. An unused profile without a program is a warning.
    */
   private checkImageProfiles(): CoverageCheck[] {
     const { images: profiles } = this.cluster.options

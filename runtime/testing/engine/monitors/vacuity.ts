@@ -100,9 +100,10 @@ function mayResultChange({ names, conditions }: RunContext, reads: Reads, condit
 
 /** Without this rule, `c.get('pods').every(…)` would pass on the empty list of `default`, with the pods in `shop`. */
 function requireListsInUsedNamespaces(run: RunContext, conditions: readonly Condition[]): void {
-  const readers = [...conditions, ...run.names.waits, ...(run.scriptReads ? [run.scriptReads.lists] : [])]
+  const checks = [...conditions, ...run.names.waits]
+  const readers = [...checks, ...(run.scriptReads ? [run.scriptReads.lists] : [])]
   const foundResources = new Set(readers.flatMap((reader) => [...reader.foundResources]))
-  for (const condition of conditions.filter(({ hasListed }) => hasListed)) {
+  for (const condition of checks.filter(({ hasListed }) => hasListed)) {
     const problem = condition.findWrongNamespace(run.names, foundResources)
     run.diagnostics.require(`lists of ${condition.kind}: ${condition.name}`, problem)
   }

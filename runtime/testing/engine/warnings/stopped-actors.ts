@@ -38,7 +38,7 @@ export class StoppedActors {
   onHeld({ condition, wasTrueAtFirst }: EventuallyCondition): void {
     const warning = condition.findStoppedActor()
     if (warning === undefined) return
-    this.heldWarnings.set(condition, { ...warning, atMs: this.run.cluster.now })
+    this.heldWarnings.set(condition, { ...warning, atMs: this.run.cluster.system.now })
     this.blindSince.set(condition, wasTrueAtFirst ? this.checks.lastAction : undefined)
   }
 

@@ -376,10 +376,14 @@ const functionSchema = v.custom<Callback>((value) => typeof value === 'function'
 /** Stands for each `() => true` of a model. Every state needs a check, so this is how one says that it has none. */
 export const NO_CHECK = (): boolean => true
 
+/** Whether a function does nothing but return `true`. A compiler may have changed its spaces, or have written `!0`. */
+const returnsOnlyTrue = (callback: Callback): boolean =>
+  /^\w*(\(\w*\))?(=>)?(true|!0|\{return(true|!0);?\})$/.test(String(callback).replaceAll(/\s/g, ''))
+
 /** A function of the user. It is wrapped so that `Date` shows the simulated time of the path while it runs. */
 const callbackSchema = v.pipe(
   functionSchema,
-  v.transform((callback) => (String(callback) === '() => true' ? NO_CHECK : bindToPathClock(callback))),
+  v.transform((callback) => (returnsOnlyTrue(callback) ? NO_CHECK : bindToPathClock(callback))),
 )
 const conditionWithOptionsSchema = closedObject({ condition: callbackSchema, ...waitEntries })
 const bareConditionSchema = v.pipe(

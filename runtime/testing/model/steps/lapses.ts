@@ -4,7 +4,8 @@
  *
  * `StepWatch` finds a lapse during a step. For example, the event `upgrade` does not leave the state `serving`, but web
  * is unavailable for 20 seconds. `watchLastState` finds one after the last step, and into the look-ahead, in which
- * simulated time goes on after the test. A watch only reads: the run and its verdict are the same without it.
+ * simulated time goes on after the test. A condition may assign a variable of the test, so it is watched even if the
+ * warning is turned off: a level must not change what the test does.
  */
 import { formatRoundedDuration, formatSimulatedTime } from '#actor-model/options/duration'
 import { ConditionObserver } from '../../engine/evaluation/observer.ts'
@@ -111,7 +112,6 @@ export function watchLastState(
   durationMs: number,
 ): void {
   const { name } = condition
-  if (!run.isWarningOn(`short-lived-state:${name}`)) return
   const { clock } = run.cluster
   const observer = new ConditionObserver(run, condition)
   const startMs = clock.now

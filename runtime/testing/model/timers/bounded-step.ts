@@ -36,16 +36,16 @@ export class BoundedStep extends TimedStep {
 
   protected adaptRequest(key: string, timers: readonly Timer[]): Partial<EventuallyRequest> {
     // A timer that is long overdue has had no effect, for example because its guard was false.
-    const expected = timers.filter((timer) => !isAfterUpperBound(timer, this.run.cluster.now))
+    const expected = timers.filter((timer) => !isAfterUpperBound(timer, this.run.cluster.system.now))
     return { ...limitWindow(expected), replaceFailure: (error) => this.judgeTimeout(key, timers, error) }
   }
 
   protected getWaitStartMs(): number {
-    return this.run.cluster.now
+    return this.run.cluster.system.now
   }
 
   protected override hasFired(timer: Timer, watches: readonly ConditionWatch[]): boolean {
-    return !isBeforeLowerBound(timer, this.run.cluster.now) && super.hasFired(timer, watches)
+    return !isBeforeLowerBound(timer, this.run.cluster.system.now) && super.hasFired(timer, watches)
   }
 
   protected requireUpperBound(due: Timer): void {
@@ -97,7 +97,7 @@ export class BoundedStep extends TimedStep {
     if (overrun !== undefined) return createOverrunError(overrun, error.diagnostic.message)
     const wasReached = this.targets.some(({ name, reachedAtMs }) => name === key && reachedAtMs !== undefined)
     if (this.due === undefined || wasReached) return error
-    const time = describeTime(this.run.cluster.now, this.due.latestStartMs)
+    const time = describeTime(this.run.cluster.system.now, this.due.latestStartMs)
     return createTimerError(this.due, `"${key}" was still false ${time}`, error.diagnostic)
   }
 }

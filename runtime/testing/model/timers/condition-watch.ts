@@ -52,7 +52,7 @@ export class ConditionWatch {
   /** Makes the watch note what blocks the condition, if the condition is still false at `atMs`. */
   setDeadline(atMs: number): void {
     this.deadlineMs = atMs
-    if (atMs > this.run.cluster.now) this.run.cluster.clock.scheduleObservation(atMs)
+    if (atMs > this.run.cluster.system.now) this.run.cluster.clock.scheduleObservation(atMs)
   }
 
   /** Evaluates the condition, and returns whether it is true. */
@@ -74,7 +74,7 @@ export class ConditionWatch {
   }
 
   private record(isTrue: boolean): boolean {
-    const { now } = this.run.cluster
+    const { now } = this.run.cluster.system
     const { condition } = this.eventually
     const wasTrue = this.isTrue
     this.isTrue = isTrue

@@ -54,11 +54,11 @@ export const hasTimers = (machine: AnyStateMachine): boolean =>
  * @returns That timer, or undefined if the earlier steps have already taken that long.
  */
 export function awaitMidTimer({ cluster }: TestRun, state: TimerState | undefined): Timer | undefined {
-  const pending = (state?.timers ?? []).filter((timer) => !isAfterUpperBound(timer, cluster.now))
+  const pending = (state?.timers ?? []).filter((timer) => !isAfterUpperBound(timer, cluster.system.now))
   const [first] = pending.sort((a, b) => getLowerBoundMs(a) - getLowerBoundMs(b))
   if (first === undefined) return undefined
   const atMs = Math.min(first.earliestStartMs + first.delayMs / 2, getLowerBoundMs(first))
-  const waitMs = Math.floor(atMs - cluster.now)
+  const waitMs = Math.floor(atMs - cluster.system.now)
   if (waitMs <= 0) return undefined
   cluster.run(waitMs)
   return first
@@ -96,7 +96,7 @@ export abstract class TimedStep {
     this.test = test
     this.listConditions = listConditions
     this.previous = previous
-    this.startMs = previous ? run.cluster.now : 0
+    this.startMs = previous ? run.cluster.system.now : 0
     this.node = previous ? this.send(previous.node, event) : startMachine(test.machine, undefined, state)
     this.due = previous?.timers.find((timer) => timer.event.type === event.type)
     const sources = previous ? listConditions(previous.node.snapshot) : []
@@ -165,7 +165,7 @@ export abstract class TimedStep {
     const timers = this.listPendingTimers()
     if (due !== undefined) this.awaitLowerBound(due)
     else if (timers.length > 0) this.watch(this.targets)
-    const actionEndMs = this.run.cluster.now
+    const actionEndMs = this.run.cluster.system.now
     const requests = this.listConditions(node.snapshot).map((request) => this.withTimerLimits(request, timers))
     if (requests.length > 0) this.run.conditions.awaitAll(...requests)
     for (const cleanup of this.cleanups) cleanup()
@@ -184,13 +184,13 @@ export abstract class TimedStep {
     return {
       node,
       timers: timers.map((timer) => (this.wasPending(timer) ? timer : { ...timer, latestStartMs })),
-      watchedUntilMs: this.run.cluster.now,
+      watchedUntilMs: this.run.cluster.system.now,
     }
   }
 
   /** Ends the step without waiting for its state. */
   skipState(): TimerState {
-    const { now } = this.run.cluster
+    const { now } = this.run.cluster.system
     const timers = this.listPendingTimers().map((timer) =>
       this.wasPending(timer) ? timer : { ...timer, latestStartMs: now },
     )
@@ -280,7 +280,7 @@ export abstract class TimedStep {
     targets: readonly ConditionWatch[],
     { sources = [] as readonly ConditionWatch[], hasAction = false } = {},
   ): () => void {
-    for (const watch of [...sources, ...targets]) watch.unevaluatedSinceMs = this.run.cluster.now
+    for (const watch of [...sources, ...targets]) watch.unevaluatedSinceMs = this.run.cluster.system.now
     let isBeforeAction = hasAction
     const monitor = (watch: ConditionWatch, isWatched: () => boolean): (() => void) =>
       this.run.verifyContinuously(
@@ -303,13 +303,14 @@ export abstract class TimedStep {
 
   /** Whether the timer's state has ended at a time at which the timer may have been the reason. */
   protected hasFired(timer: Timer, watches: readonly ConditionWatch[]): boolean {
-    const { now } = this.run.cluster
+    const { now } = this.run.cluster.system
     if (watches.length === 0) return isAfterUpperBound(timer, now)
     return selectOwnConditions(timer, watches).some((watch) => !watch.update())
   }
 
   private advanceTo(atMs: number, isDone = (): boolean => false): void {
-    const { clock, now } = this.run.cluster
+    const { clock } = this.run.cluster
+    const { now } = this.run.cluster.system
     if (atMs > now) clock.advance(isDone, { withinMs: atMs - now, wakeAtMs: () => Infinity })
   }
 

@@ -1,5 +1,6 @@
 /** Each warning that can prove a check void, beside the correct tests that get the same warning and must pass. */
 import nodeAssert from 'node:assert/strict'
+import { runInThisContext } from 'node:vm'
 import { timer } from 'rxjs'
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
@@ -165,10 +166,21 @@ describe('in a model', () => {
     expectOutcome(await runModel(model), 'constant-condition', outcome)
   })
 
-  test('a state that says that it has nothing to check is a warning', async () => {
-    const model = { machine, setup: () => deployed.fork(), events: { poke() {} }, states: { up: () => true }, ...SHORT }
-    expectOutcome(await runModel(model), 'constant-condition', 'a warning')
+  test("the simulator's own reads during the look-ahead do not excuse a state", async () => {
+    const isUp = true
+    const model = { machine, setup: () => deployed.fork(), events: { poke() {} }, states: { up: () => isUp } }
+    expectOutcome(await runModel({ ...model, stableFor: '5s' }), 'constant-condition', 'void')
   })
+
+  // The second form is what tsx makes of the first.
+  test.each(['() => true', '()=>true', '(_) => true', 'function () {\n  return true;\n}'])(
+    'the state %j says that it has nothing to check, which is a warning',
+    async (source) => {
+      const up: () => boolean = runInThisContext(`(${source})`)
+      const model = { machine, setup: () => deployed.fork(), events: { poke() {} }, states: { up }, ...SHORT }
+      expectOutcome(await runModel(model), 'constant-condition', 'a warning')
+    },
+  )
 
   test('a cluster in another field is void', async () => {
     const setup = () => ({ k8s: deployed.fork() })

@@ -128,6 +128,8 @@ describe('a check of the pods in a namespace that never had any', () => {
     expect(find((t) => [prepare(t), t.always('x', areAllUp)])).toEqual(findings)
   })
 
+  test('is void in a runUntil too', () => expect(find((t) => t.runUntil(areAllUp))).toEqual(VOID))
+
   test('is not void as an assertion if a pod was refused', () => {
     expect(find((t) => [restrict(t), runPod(t), t.assert(areAllUp(t.cluster))])).toEqual(WARNED)
   })
@@ -160,6 +162,7 @@ describe('the output of kubectl get', () => {
       (t) => t.eventually('x', (c) => c.kubectl('get pods -n shpo -o name') === ''),
       VOID,
     ],
+    ['never existed, in a runUntil', (t) => t.runUntil((c) => c.kubectl('get pods -n shpo -o name') === ''), VOID],
     ['is created later', (t) => [assertEmpty('get pods -n new')(t), t.kubectl('create ns new'), t.assert(true)], []],
     ['was deleted', (t) => [t.kubectl('delete namespace shop'), assertEmpty('get pods -n shop')(t)], []],
     ['never existed, without an assertion', (t) => [t.assert(true), t.kubectl('get pods -n shpo')], []],
