@@ -31,7 +31,7 @@ export interface CheckMark extends Pick<CheckState, 'active' | 'waits' | 'assert
 /** The script's reads at one simulated time. */
 interface ReadGroup {
   readonly atMs: number
-  /** The number of assertions before the first read. */
+  /** The number of assertions before the last read. */
   readonly assertions: number
   /** The number of conditions before the last read. */
   readonly conditionCount: number
@@ -42,7 +42,7 @@ export class CheckLog {
   private readonly readState: () => CheckState
   private readonly actions: CheckMark[] = []
   private readonly trafficStarts: CheckMark[] = []
-  /** The script's reads of anything but traffic. They count as checks, because a call of `node:assert` cannot be seen. */
+  /** The script's reads of anything but traffic and the clock. They count as checks, because a call of `node:assert` cannot be seen. */
   private readCount = 0
   private hasReadTraffic = false
   private lastReads: ReadGroup | undefined
@@ -89,14 +89,13 @@ export class CheckLog {
   }
 
   /** Notes a read of the script itself, as opposed to one of a condition. */
-  onScriptRead(subject: 'traffic' | 'cluster'): void {
+  onScriptRead(subject: 'traffic' | 'cluster' | 'clock'): void {
     if (subject === 'traffic') this.hasReadTraffic = true
-    else this.readCount++
+    if (subject === 'cluster') this.readCount++
     const { conditions, assertions } = this.readState()
     const atMs = this.cluster.clock.now
-    const group = this.lastReads?.atMs === atMs ? this.lastReads : { atMs, assertions }
-    if (group !== this.lastReads) this.storedReads = this.findStoredReads()
-    this.lastReads = { ...group, conditionCount: conditions.length }
+    if (this.lastReads?.atMs !== atMs) this.storedReads = this.findStoredReads()
+    this.lastReads = { atMs, assertions, conditionCount: conditions.length }
   }
 
   /**

@@ -32,7 +32,7 @@ import { createActorLoopSink } from '../loops/actor-loops.ts'
 import { WriteLoopDetector } from '../loops/write-loop.ts'
 import type { Monitor, RunContext } from '../run-context.ts'
 import { CodeSelectors } from './code-selectors.ts'
-import { FAILING_CODE_ADVICE, listUserControllers } from './user-code.ts'
+import { FAILING_CODE_ADVICE, hasFailedRequests, listUserControllers } from './user-code.ts'
 
 /** Ends the run if an actor is in a loop by itself. That happens at once, so nothing is left for the run's end. */
 export function monitorActorLoops(run: RunContext): undefined {
@@ -66,7 +66,8 @@ export function monitorActorCalls(run: RunContext): Monitor {
   observeActors(run, () => recordOutcome)
   return {
     finish() {
-      for (const [property, problem] of problems) run.diagnostics.require(property, problem)
+      const isVoid = !hasFailedRequests(run.cluster)
+      for (const [property, problem] of problems) run.diagnostics.require(property, problem && { ...problem, isVoid })
       for (const { id, problem } of selectors.check(run)) run.diagnostics.require(id, problem)
     },
   }

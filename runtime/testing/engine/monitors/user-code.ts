@@ -138,7 +138,7 @@ export class UserCodeMonitor {
 }
 
 /** Whether a fault of the test has acted on requests. Code may then rightly throw for as long as the test lasts. */
-const hasFailedRequests = ({ system }: Cluster): boolean =>
+export const hasFailedRequests = ({ system }: Cluster): boolean =>
   listScheduledFaults(system).some(({ fault, owner, injected }) => {
     const { interceptor, findRejection } = getFaultBehaviour(fault)
     return owner === 'script' && injected > 0 && (interceptor ?? findRejection) !== undefined
@@ -150,5 +150,4 @@ const formatReconcile = (controller: string): string => `reconcile of the ${cont
 export const FAILING_CODE_ADVICE: WarningAdvice = {
   why: 'That code never succeeded, so the test ran without the work that the code is meant to do.',
   fix: 'correct the cause of that error.',
-  isVoid: true,
 }

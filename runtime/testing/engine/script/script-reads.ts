@@ -114,6 +114,7 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   onClockRead(): void {
+    this.run.conditions.checks.onScriptRead('clock')
     this.baselines.onClockRead()
   }
 

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
-import { type ClusterOptions, defineController } from '#runtime/public-api/index'
+import { type ClusterOptions, defineController, fromWatch } from '#runtime/public-api/index'
 import type { Verdict } from '#runtime/testing/engine/verdict'
 import { runModel } from '#runtime/testing/model/run-model'
 import { executeScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
@@ -117,6 +117,27 @@ testRows('constant-condition', [
         s.run('1s')
         lowest = Math.min(lowest, s.deployment('web').readyReplicas)
       }
+    },
+  ],
+  [
+    'a value that the test function samples after an assertion',
+    'a warning',
+    (s) => {
+      let ready = 2
+      s.always('x', () => ready === 2)
+      s.assert.ok(isAvailable(s.cluster))
+      ready = s.deployment('web').readyReplicas
+    },
+  ],
+  [
+    'a duration that the test function measures',
+    'a warning',
+    (s) => {
+      const startMs = s.cluster.now
+      let elapsedMs = 0
+      s.always('x', () => elapsedMs < 60_000)
+      s.run('1s')
+      elapsedMs = s.cluster.now - startMs
     },
   ],
   [
@@ -424,6 +445,15 @@ describe('failing-code', () => {
       s.always('x', (c) => !c.exists('configmap', 'flag'))
     }
     expectOutcome(play(body, createCluster({ nodes: 0, controllers: [copier] })), 'failing-code', outcome)
+  })
+
+  test('a watch whose lists the test rejects is a warning', () => {
+    const body: ScenarioBody = (s) => {
+      s.faults.inject({ kind: 'fail-request', verb: 'list', resource: 'limitranges', status: 403, times: 1_000 })
+      s.spawn(createMachine({ invoke: { src: fromWatch('limitranges') } }))
+      s.always('x', isAvailable)
+    }
+    expectOutcome(play(body), 'failing-code', 'a warning')
   })
 })
 
