@@ -52,7 +52,7 @@ export function warnOfEarlyAssertion(
   const { stableForMs } = resolveWait('', {}, options)
   const candidates = reads.filter(({ lastAction }) => lastAction === action)
   if (action === undefined || candidates.length === 0 || !canLookAhead(cluster)) return
-  const atMs = cluster.now
+  const atMs = cluster.system.now
   const { isAtLastAction } = run.conditions.checks
   // A search examines only one of its runs, and the others must not count as sound.
   run.diagnostics.noteCheck(PROPERTY)

@@ -378,7 +378,7 @@ export const NO_CHECK = (): boolean => true
 
 /** Whether a function does nothing but return `true`. A compiler may have changed its spaces, or have written `!0`. */
 const returnsOnlyTrue = (callback: Callback): boolean =>
-  /^\w*(\(\w*\))?(=>)?(true|!0|\{return(true|!0);?\})$/.test(String(callback).replaceAll(/\s/g, ''))
+  /^(?!async)\w*(\(\w*\))?(=>)?(true|!0|\{return(true|!0);?\})$/.test(String(callback).replaceAll(/\s/g, ''))
 
 /** A function of the user. It is wrapped so that `Date` shows the simulated time of the path while it runs. */
 const callbackSchema = v.pipe(
