@@ -12,7 +12,7 @@ export interface ChartValue {
 }
 
 const VALUE_REFERENCE = /\.Values((?:\.\w+)+)/g
-/** Limits the recursion into Helm values, because YAML aliases can form a cycle. */
+/** Helm values that are nested more deeply are not searched. */
 const MAX_VALUES_DEPTH = 8
 
 /** Returns undefined for invalid YAML. */

@@ -1,5 +1,7 @@
 /** Every reader of YAML gives the objects that the real kubectl gives, and refuses what it refuses. */
 import { spawnSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, type TestContext, test } from 'vitest'
 import { tryCall } from '#actor-model/base/try-call'
@@ -7,10 +9,12 @@ import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
 import { parseExactJson } from '#base/encoding/int64'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
+import { loadManifests } from '#cli/public-api/node'
 import { parseYamlBody } from '#machines/control-plane/kube-apiserver/http/yaml/parse'
 import { readManifests, readUnvalidatedManifests } from '#manifests/manifests'
 import type { ApiObject } from '#protocol/objects'
 import { resolveClusterOptions } from '#runtime/cluster-state/options/options'
+import { createTempDirectory } from '#test/support/cli'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { IS_SOAK } from '#test/support/soak'
 
@@ -35,6 +39,7 @@ const ACCEPTED: Record<string, string> = {
   'a quoted key': '  "a b": [x,\nz]\n  \'c\': "x\nz"\n',
   'items of nested lists': '  a:\n  - - [x,\nz]\n    - "x\nz"\n  - b: {c: 1,\nd: 2}\n    e: 3\n',
   'a block after such a value': '  a: "x\nz"\n  b: |\n    "x\n     [z\n  c: |2\n      x\n  d: x\n    z\n',
+  'a dash as an argument': '  a: [wget, -O, -, x]\n  b: [-]\n  c: {d: -, f: -}\n  g:\n  - -\n',
   'Windows line ends': '  a: "x\r\nz"\r\n  b: [x,\r\nz]\r\n  c: 1\r\n',
   'carriage returns as line ends': '  a: |\r    x\r    z\r  b: "x\r    z" # c\r  c: 1\r',
   'an escaped apostrophe, and comments without a space': '  a: "it\\\'s \\\\\'"#c\n  b: [x]#c\n  c: |#c\n    x\n',
@@ -82,8 +87,8 @@ const REFUSED: Record<string, string> = {
 }
 
 /** Returns the objects that kubectl reads from the text, or undefined if it refuses the text. */
-function readWithKubectl(context: TestContext, input: string): unknown[] | undefined {
-  const args = ['label', '--local', '-f', '-', '-o', 'json', 'absent-']
+function readWithKubectl(context: TestContext, input: string, file = '-'): unknown[] | undefined {
+  const args = ['label', '--local', '-f', file, '-o', 'json', 'absent-']
   const real = spawnSync('kubectl', args, { input, encoding: 'utf8', maxBuffer: 2 ** 26 })
   skipUnlessInstalled(context, 'kubectl', real.error === undefined)
   if (real.status !== 0) return undefined
@@ -168,6 +173,19 @@ test.for([
   const { objects, problems } = readManifests(text, 'a.yaml', PROFILE)
   expect(problems).toEqual([])
   expect(objects.map(({ object }) => summarize(object))).toEqual(expected)
+})
+
+const directory = createTempDirectory()
+
+test.for([
+  ['widget', 'utf8'],
+  ['widget.yaml.txt', 'utf8'],
+  ['powershell.yaml', 'utf16le'],
+] as const)('the file %s in %s has the object that kubectl finds', async ([name, encoding], context) => {
+  const file = join(directory, name)
+  writeFileSync(file, `\ufeff${HEAD}  a: é\n`, encoding)
+  expect(readWithKubectl(context, '', file)).toMatchObject([{ spec: { a: 'é' } }])
+  expect(await loadManifests(file)).toMatchObject([{ spec: { a: 'é' } }])
 })
 
 test.each([

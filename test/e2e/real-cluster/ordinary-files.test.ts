@@ -76,3 +76,41 @@ test.each([
 ])('the last value of a repeated key in %s counts', (_, text) => {
   expectSameObjects(text, 'get configmap twice -o jsonpath={.data}', '{"a":"last"}')
 })
+
+const toConfigMap = (name: string, data = '{a: b}'): string =>
+  `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}, labels: {form: any}}\ndata: ${data}\n`
+const toJson = (name: string): string =>
+  JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, labels: { form: 'any' } }, data: { name } })
+const ALIASES = Array.from({ length: 150 }, (_, i) => `k${i}: *a`).join(', ')
+
+test.each([
+  ['several JSON objects', `${toJson('a')}\n${toJson('b')}`, '{"name":"a"} {"name":"b"}'],
+  ['a byte order mark after ---', `${toConfigMap('a')}---\n\ufeff${toConfigMap('b')}`, '{"a":"b"} {"a":"b"}'],
+  ['carriage returns', toConfigMap('a').replaceAll('\n', '\r'), '{"a":"b"}'],
+  ['a commit hash and binary text', toConfigMap('a', '{a: 1234e567, b: !!binary aGk=}'), '"1234e567","b":"hi"'],
+  ['150 uses of one anchor', toConfigMap('a', `{a: &a b, ${ALIASES}}`), '"k149":"b"'],
+])('a file with %s can be applied', (_, text, part) => {
+  expectSameObjects(text, 'get configmaps -l form=any -o jsonpath={.items[*].data}', part)
+})
+
+test('a container and a probe can merge another, and a mode can be written as in Go', () => {
+  const text = `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: merged }
+spec:
+  replicas: 0
+  selector: { matchLabels: &labels { app: merged } }
+  template:
+    metadata: { labels: *labels }
+    spec:
+      containers:
+        - &web
+          name: web
+          image: nginx
+          livenessProbe: &probe { exec: { command: [wget, -O, -, localhost] }, periodSeconds: 5 }
+          readinessProbe: { <<: *probe, periodSeconds: 1 }
+        - { <<: *web, name: worker }
+      volumes: [{ name: tls, secret: { secretName: tls, defaultMode: 0o644 } }]
+`
+  expectSameObjects(text, 'get deployment merged -o jsonpath={.spec}', '"name":"worker"')
+})

@@ -13,7 +13,8 @@ function formatPosition(text: string, offset: number): string {
 
 /** @throws {SyntaxError} With the position of the document's first error in `text`. */
 export function requireValidYaml({ errors: [error] }: Document, text: string): void {
-  if (error !== undefined) throw new SyntaxError(`${formatPosition(text, error.pos[0])}: ${describeYamlError(error)}`)
+  if (error !== undefined)
+    throw new SyntaxError(`${formatPosition(text, error.pos[0])}: ${describeYamlError(error, text)}`)
 }
 
 /** @throws {SyntaxError} With the position of the first error. */

@@ -114,7 +114,7 @@ describe('a repeated key', () => {
   })
   test('is a finding of the manifest check', () => {
     expect(checkManifests(REPEATED, { cluster: { nodes: 1 } }).findings).toMatchObject([
-      { id: 'api-warning', message: expect.stringContaining(WARNING) },
+      { cause: 'api-warning', message: expect.stringContaining(WARNING) },
     ])
   })
   test('is a warning of the simulated kubectl, and of objects that were loaded', async () => {

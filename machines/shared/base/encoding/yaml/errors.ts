@@ -25,6 +25,8 @@ export type YamlRefusalReason = keyof typeof MESSAGES_BY_REASON
 
 /** An error that the `yaml` package does not find itself. */
 export class YamlRefusalError extends YAMLParseError {
+  // The package's types allow only its own names among the errors of a document.
+  override readonly name = 'YamlRefusalError' as YAMLParseError['name']
   readonly reason: YamlRefusalReason
 
   constructor(reason: YamlRefusalReason, [start = 0, end = start]: readonly number[] = []) {
@@ -41,4 +43,12 @@ const MESSAGES_BY_CODE: Partial<Record<ErrorCode, string>> = {
   UNEXPECTED_TOKEN: 'Unexpected text; check the indentation, brackets and quotes',
 }
 
-export const describeYamlError = ({ code, message }: YAMLParseError): string => MESSAGES_BY_CODE[code] ?? message
+/** Text that was copied from a web page has these in its indentation, or after a colon or a dash. */
+const NO_BREAK_SPACE = /^[ -]*\u00a0|^[^"'#]*:\u00a0/
+
+/** @param text What was parsed. */
+export function describeYamlError({ code, message, pos: [offset] }: YAMLParseError, text: string): string {
+  const [line = ''] = text.slice(text.lastIndexOf('\n', offset) + 1).split('\n', 1)
+  if (NO_BREAK_SPACE.test(line)) return 'the line has a no-break space (U+00A0); replace it with an ordinary space'
+  return MESSAGES_BY_CODE[code] ?? message
+}

@@ -23,6 +23,11 @@ type LexerRule = () => Generator<string, unknown>
 interface LexerInternals {
   /** The least indentation of a line that continues the current value. */
   indentNext: number
+  /** The number of open brackets. */
+  readonly flowLevel: number
+  peek(length: number): string
+  /** Finds indicators such as `-` and `:`. The text of a value is taken from elsewhere. */
+  charAt(offset: number): string | undefined
   parseQuotedScalar: LexerRule
   parseFlowCollection: LexerRule
 }
@@ -41,6 +46,12 @@ export function createGoLexer(): Lexer {
       internals.indentNext = indentNext
       return next
     }
+  }
+  // In `[wget, -O, -]`, Go reads the last dash as text. The package would start a nested list, so it sees a letter.
+  internals.charAt = (offset) => {
+    const character = internals.peek(offset + 1)[offset]
+    const isDashText = character === '-' && internals.flowLevel > 0 && /^-[,\]}]/.test(internals.peek(2))
+    return isDashText ? 'x' : character
   }
   return lexer
 }

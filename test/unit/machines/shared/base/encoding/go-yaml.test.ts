@@ -65,6 +65,14 @@ test('only the first errors of each document are kept', () => {
   expect(listErrors(`${document}---\n${document}`)).toHaveLength(20)
 })
 
+test.each([
+  ['after a colon', 'a: 1\nb:\u00a02\nc: 3\n', /line 2, .* no-break space/],
+  ['after a dash', '- a\n-\u00a0b\n- c\n', /line 2, .* no-break space/],
+  ['in quotes', 'a: "b:\u00a0\\q"\n', /Invalid escape sequence/],
+])('the message for a line with a no-break space %s names the mistake', (_, text, message) => {
+  expect(() => parseYamlInput(text)).toThrow(message)
+})
+
 describe('a config file', () => {
   const read = (text: string): unknown => parseYamlInput(text, { dialect: 'config' })
 
