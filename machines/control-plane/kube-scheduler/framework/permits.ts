@@ -3,7 +3,7 @@
  * pod, rejects it or makes it wait. The default profile has none.
  */
 
-import { ActorUsageError, type Address, call, type Effect, getAddressHost, toMilliseconds } from '#actor-model/contract'
+import { type Address, call, type Effect, getAddressHost, toMilliseconds } from '#actor-model/contract'
 import { formatDuration } from '#base/time/duration'
 import { type PermitRequest, type PermitResponse, permitPluginActor } from '#protocol/extender'
 import { bindingCycleActor } from '../binding/types.ts'
@@ -34,8 +34,6 @@ export function recordPermitResponse(
   at: number,
 ): SchedulingAttempt {
   const [plugin = ''] = getRemainingPermitPlugins(attempt)
-  if ('timeoutMs' in response)
-    throw new ActorUsageError(`the permit.response of ${plugin}: timeoutMs: unknown field; write timeout: '30s'`)
   const { verdict, message = '', timeout = MAX_PERMIT_TIMEOUT_MS } = response
   const next = { ...attempt, permitPluginsRun: attempt.permitPluginsRun + 1 }
   if (verdict === 'allow') return next
