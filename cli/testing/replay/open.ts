@@ -7,7 +7,7 @@
 
 import { getErrorMessage } from '#actor-model/base/error-message'
 import { withoutConsoleOutput } from '#runtime/testing/engine/diagnostics/silence'
-import { InvalidInputError } from '../../common/errors.ts'
+import { InvalidInputError, normalizeInputError } from '../../common/errors.ts'
 import { keepStdoutForCommand } from '../../input/background-work.ts'
 import type { Config } from '../../input/config.ts'
 import { pluralize, printErrorLine } from '../../output/terminal.ts'
@@ -65,7 +65,8 @@ async function tryRunRecordedTest(
   try {
     const code = { file, config, programs: [], operatorCommand: undefined }
     return (await runRecordedTest(recording, recording.test, code))?.recording
-  } catch (error) {
+  } catch (thrown) {
+    const error = normalizeInputError(thrown)
     if (!(error instanceof InvalidInputError)) throw error
     printErrorLine(`The recorded test cannot run again: ${error.message}`)
     return undefined

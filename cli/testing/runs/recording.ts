@@ -20,6 +20,7 @@ import { adoptRecordedPlans } from '../../helm/plan-store.ts'
 import { readTextFile } from '../../input/manifests.ts'
 import { getOutputRedactor, registerUntrustedText } from '../../output/filter.ts'
 import type { RunRecording } from './recording-setup.ts'
+import { deleteRetiredWarnings } from './retired-warnings.ts'
 import { decodeReplayToken, InvalidReplayTokenError } from './token.ts'
 
 /** @throws {InvalidInputError} When the run does not match the recording. */
@@ -74,6 +75,7 @@ export function readRecording(text: string): RunRecording {
       throw new InvalidReplayTokenError('not a complete recording; use one from orrery run, test or check')
     registerUntrustedText([recording.setting, recording.operations, recording.failure?.name])
     adoptRecordedPlans(recording.operations)
+    deleteRetiredWarnings(recording)
     return recording
   } catch (error) {
     if (error instanceof SyntaxError)
@@ -102,6 +104,7 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
   return (
     [version, seed, end?.at, end?.count, end?.steps].every(Number.isFinite) &&
     typeof setting === 'object' &&
+    setting !== null &&
     Array.isArray(operations) &&
     operations.every((entry) => Number.isFinite(entry?.at) && typeof entry.operation?.op === 'string') &&
     v.is(v.optional(buildSchema), recording.build) &&

@@ -101,6 +101,14 @@ describe('a recording whose steps no longer fit', () => {
     expect(result).toMatchObject({ code: 0, err: expect.stringMatching(/cannot run again: .*gone.*recorded time/s) })
   })
 
+  test('opens without its test if this build refuses one of the recorded settings', async () => {
+    const stored = JSON.parse(readText('test/releases/files/aa9c7d6c4/manifests.json'))
+    stored.setting.diskTime = 30
+    stored.test.flags.warnings = { 'late-crash': 'loud' }
+    const result = await runCliCommand(whyCommand(), 'deployment/web', save(stored))
+    expect(result).toMatchObject({ code: 0, err: expect.stringMatching(/cannot run again: .*loud.*recorded time/s) })
+  })
+
   test("shows the recorded failure as unconfirmed, and the model's steps in their new places", async () => {
     const stored = JSON.parse(readText('test/releases/files/aa9c7d6c4/model.json'))
     const source = save({ ...stored, setting: { ...stored.setting, diskTime: 30, bootTime: 5_000 } })
@@ -112,6 +120,25 @@ describe('a recording whose steps no longer fit', () => {
     expect(modelSteps.map(({ state }) => state)).toEqual(['absent', 'present', 'absent'])
     expect(modelSteps[2]?.step).toBeGreaterThan(modelSteps[1]?.step ?? Infinity)
   })
+})
+
+/** An early build of 0.1.0 had the warning `missing-object`, and wrote its level to these places. */
+test.each([
+  ['without-nodes.json', 'setup', ['without-nodes.ts']],
+  ['searched.json', 'setup.strategy.options', ['searched.ts']],
+  ['model.json', 'overrides', ['model.ts']],
+  ['manifests.json', 'flags', []],
+])('%s replays although its %s has a level for a retired warning', async (name, path, files) => {
+  const recording = JSON.parse(readText(`test/releases/files/62b81a953/${name}`))
+  const owner = path.split('.').reduce((object, key) => object[key], recording.test)
+  owner.warnings = { 'missing-object': 'fail', 'late-crash': 'off' }
+  const source = save(recording)
+  const code = files.map((file) => join('test/releases/project', file))
+  expect(await runCliCommand(replayCommand(), source, ...code)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('"missing-object", which no longer exists'),
+  })
+  expect(JSON.stringify(readRecording(source))).toContain('"warnings":{"late-crash":"off"}')
 })
 
 describe('a failure that does not recur', () => {
