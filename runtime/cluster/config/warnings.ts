@@ -447,7 +447,7 @@ export const WARNINGS = {
   'changed-replay': {
     group: 'Command line',
     meaning:
-      '`orrery replay` repeated a recorded run, and the new run differs from the recording, because the test or your Node.js program has changed. The verdict is that of the new run.',
+      '`orrery replay` repeated a recorded run, and the new run differs from the recording, because the test, your Node.js program or the build of kube-orrery has changed. The verdict is that of the new run.',
     cure: 'Nothing needs to change if you are checking a fix. To see the original failure, replay with the code that was recorded.',
   },
 } as const satisfies Readonly<Record<string, WarningDefinition>>
