@@ -6,6 +6,7 @@ import { basename, join, relative, resolve, sep } from 'node:path'
 import { isMap, isSeq, LineCounter } from 'yaml'
 import type { ApiProfile } from '#api/schema/schema'
 import { getGitVersion } from '#api/versions/releases'
+import { memoize } from '#base/collections/memoize'
 import { parseYamlDocument } from '#base/encoding/go-yaml'
 import type { ManifestText } from '#manifests/manifests'
 import { getYamlNodeOffset, getYamlString } from '#manifests/problems'
@@ -22,6 +23,7 @@ import { listServedApis, reportTemplateCapabilities } from './capabilities.ts'
 import { listDefaultCredentials } from './chart-files.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
 import { readIgnoreRules } from './ignore.ts'
+import { indexTemplate } from './template-lines.ts'
 
 export interface HelmOptions extends InputPermissions {
   /** The namespace of objects that name none, and of a Helm release. It is created if necessary. Default `'default'`. */
@@ -209,11 +211,12 @@ function runHelmTemplate(
 }
 
 function splitOutput(chart: string, output: string, secretValues: readonly string[]): readonly ManifestText[] {
+  const locate = memoize((template: string) => createLocator(chart, template))
   let template = ''
   return output.split(/^---[ \t\r]*$/m).map((text) => {
     // Of the documents in a `crds/` file, only the first has a `# Source` comment, so the last one seen is kept.
     template = /^# Source: [^/\n]+\/(.+)$/m.exec(text)?.[1] ?? template
-    const { file, line } = locateTemplate(chart, template, text)
+    const { file, line } = locate(template)(text)
     return {
       text,
       file,
@@ -222,20 +225,26 @@ function splitOutput(chart: string, output: string, secretValues: readonly strin
   })
 }
 
-/** Finds the file and line of a template. For a packed subchart, returns its entry in `Chart.yaml`. */
-function locateTemplate(chart: string, template: string, output: string): { file: string; line: number } {
-  if (isFile(chart)) return { file: chart, line: 1 }
+/**
+ * Returns a function that finds the file and line of an object which a template has rendered. For a packed subchart,
+ * that is its entry in `Chart.yaml`.
+ */
+function createLocator(chart: string, template: string): (output: string) => { file: string; line: number } {
+  if (isFile(chart)) return () => ({ file: chart, line: 1 })
   const file = join(chart, template)
-  if (isInside(chart, file) && isFile(file)) return { file, line: findTemplateLine(file, output) }
+  if (isInside(chart, file) && isFile(file)) {
+    const findLine = indexTemplate(readDecodedFile(file))
+    return (output) => ({ file, line: findLine(output) })
+  }
   const metadata = join(chart, 'Chart.yaml')
   const [, alias, rest = ''] = /^charts\/([^/]+)\/(.+)$/.exec(template) ?? []
   const dependency = listDependencies(metadata).find((each) => (each.alias ?? each.name) === alias)
-  if (dependency === undefined) return { file: metadata, line: 1 }
+  if (dependency === undefined) return () => ({ file: metadata, line: 1 })
   const local = /^file:\/\/([^/].*)/.exec(dependency.repository ?? '')?.[1]
   const folder = [join('charts', basename(dependency.name ?? '')), ...(local ? [local] : [])]
     .map((path) => join(chart, path))
     .find((path) => isFile(join(path, 'Chart.yaml')))
-  return folder === undefined ? { file: metadata, line: dependency.line } : locateTemplate(folder, rest, output)
+  return folder === undefined ? () => ({ file: metadata, line: dependency.line }) : createLocator(folder, rest)
 }
 
 /** Names the dependencies that `helm dependency build` has yet to put into a chart's folder. */
@@ -258,18 +267,4 @@ function listDependencies(file: string) {
     repository: getYamlString(node, 'repository'),
     line: lineCounter.linePos(getYamlNodeOffset(node)).line,
   }))
-}
-
-/** Returns the `kind:` line of the template document that shares the most lines with the rendered object. */
-function findTemplateLine(file: string, output: string): number {
-  const rendered = new Set(output.split(/\r?\n/))
-  let [best, start] = [{ line: 1, shared: 0 }, 1]
-  for (const document of readDecodedFile(file).split(/^---/m)) {
-    const lines = document.split(/\r?\n/)
-    const index = lines.findIndex((line) => line.startsWith('kind:') && (rendered.has(line) || line.includes('{{')))
-    const shared = lines.filter((line) => rendered.has(line)).length
-    if (index >= 0 && shared > best.shared) best = { line: start + index, shared }
-    start += lines.length - 1
-  }
-  return best.line
 }

@@ -31,7 +31,12 @@ export function filterPlainTests(): void {
     filteredHookLists.add(test.onFailed ?? [])
   }
   const { prototype } = chai.Assertion
-  const withTest: (this: object, test: RunnerTestCase) => unknown = Reflect.get(prototype, 'withTest')
+  const withTest: unknown = Reflect.get(prototype, 'withTest')
+  // Vitest does not document this method. Without it, assertions would silently print Secrets.
+  if (typeof withTest !== 'function')
+    throw new Error(
+      'kube-orrery cannot redact Secrets in the assertions of this version of Vitest. Install a version that docs/reference/platforms.md lists.',
+    )
   Reflect.set(prototype, 'withTest', function (this: object, test: RunnerTestCase) {
     addFilter(test)
     return withTest.call(this, test)

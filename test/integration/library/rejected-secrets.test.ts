@@ -153,11 +153,11 @@ test.each([
   expect(filterText(`${VALUE} public`)).toBe('<redacted> public')
 })
 
-test('the output filter knows the literals of a secretGenerator before kustomize runs', () => {
-  write(
-    'kustomization.yaml',
-    `secretGenerator: [{literals: [a=${VALUE}]}]\nconfigMapGenerator: [{literals: [a=public]}]`,
-  )
+test.each([
+  ['the literals of a secretGenerator', `secretGenerator: [{literals: [a=${VALUE}]}]`],
+  ['an inline patch of a Secret', `patches: [{patch: ${JSON.stringify(`${HEAD}stringData: {a: ${VALUE}}`)}}]`],
+])('the output filter knows %s before kustomize runs', (_, field) => {
+  write('kustomization.yaml', `${field}\nconfigMapGenerator: [{literals: [a=public]}]`)
   listBases(directory)
   expect(filterText(`${VALUE} public`)).toBe('<redacted> public')
 })
