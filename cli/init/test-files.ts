@@ -169,7 +169,7 @@ const explainRefusal = (policies: readonly string[]): Line[] => [
 const explainUnenforced = (policies: readonly string[]): Line[] => [
   '',
   `// These tests send no traffic, because the simulator cannot tell whether ${policies.map(quote).join(', ')} would block it.`,
-  "// To send some all the same, pass { warnings: { 'unenforced-policy': 'warn' } } after the test's function.",
+  "// If you add traffic all the same, pass { warnings: { 'unenforced-policy': 'warn' } } after the test's function.",
 ]
 
 /** Returns the check that the workload answers, if the tests have a way to reach it. */

@@ -26,15 +26,16 @@ interface Connection {
 }
 
 export function listPassedPolicies(reader: ObjectReader, { client, server, sourceIp }: Connection): PassedPolicy[] {
-  const source = findPod(reader, client)
-  const destination = findPod(reader, server)
+  const source = findPodByKey(reader, client)
+  const destination = findPodByKey(reader, server)
   // No policy stands between a pod and itself, or between a pod and its node, from which its probes come.
   const isFromNode = [source, destination].some((pod) => sourceIp !== undefined && pod?.status?.hostIP === sourceIp)
   if (client === server || isFromNode) return []
   return [...listPoliciesOfPod(reader, source, 'egress'), ...listPoliciesOfPod(reader, destination, 'ingress')]
 }
 
-function findPod(reader: ObjectReader, key = ''): Pod | undefined {
+/** @param key The pod as `namespace/name`. */
+export function findPodByKey(reader: ObjectReader, key = ''): Pod | undefined {
   const [namespace, name] = key.split('/')
   return name === undefined ? undefined : (reader.find('pods', name, namespace) as Pod | undefined)
 }
@@ -55,16 +56,17 @@ function listPoliciesOfPod(reader: ObjectReader, pod: Pod | undefined, direction
   if (pod === undefined || pod.spec.hostNetwork) return []
   const subject = toSubject(reader, pod)
   const standard = reader.list(NETWORK_POLICIES, subject.namespace) as NetworkPolicyObject[]
-  // Allowances add up, so a policy without a denial cannot take back what a NetworkPolicy has allowed.
-  const isDecided = standard.some((policy) => isolatesPod(policy, pod, direction))
-  return UNENFORCED_POLICY_RESOURCES.flatMap(createLister(reader)).flatMap((policy) => {
-    const effects = listPolicyEffects(policy, subject, direction)
-    if (effects.length === 0) return []
-    return {
-      object: formatObjectId(policy.kind, policy.metadata),
-      direction,
-      pod: `${subject.namespace}/${pod.metadata.name}`,
-      mayBlock: effects.includes('denies') || (effects.includes('isolates') && !isDecided),
-    }
-  })
+  const selecting = UNENFORCED_POLICY_RESOURCES.flatMap(createLister(reader))
+    .map((policy) => ({ policy, effects: listPolicyEffects(policy, subject, direction) }))
+    .filter(({ effects }) => effects.length > 0)
+  // Allowances add up, so a policy without a denial blocks nothing that another policy allows.
+  const mayBeAllowed =
+    standard.some((policy) => isolatesPod(policy, pod, direction)) ||
+    selecting.some(({ effects }) => effects.includes('allows-all'))
+  return selecting.map(({ policy, effects }) => ({
+    object: formatObjectId(policy.kind, policy.metadata),
+    direction,
+    pod: `${subject.namespace}/${pod.metadata.name}`,
+    mayBlock: effects.includes('denies') || (effects.includes('isolates') && !mayBeAllowed),
+  }))
 }

@@ -1,14 +1,18 @@
-/** Evaluates the selectors of Calico's policies, such as `app == 'db' && !has(canary)`. */
+/**
+ * Evaluates the selectors of Calico's policies, such as `app == 'db' && !has(canary)`. The grammar is that of
+ * `libcalico-go/lib/selector` in projectcalico/calico, with all of its operators.
+ */
 
 type Labels = Readonly<Record<string, string>>
 
 const STRING = String.raw`'[^']*'|"[^"]*"`
 const KEY = String.raw`[\w./-]+`
 const COMPARISON = new RegExp(
-  String.raw`(${KEY})\s*(==|!=|\bcontains|\bstarts\s*with|\bends\s*with)\s*(${STRING})`,
+  String.raw`(${KEY})\s*(==|!=|(?<=\s)(?:contains|starts\s*with|ends\s*with))\s*(${STRING})`,
   'y',
 )
-const MEMBERSHIP = new RegExp(String.raw`(${KEY})\s+(not\s*)?in\s*\{((?:\s|,|${STRING})*)\}`, 'y')
+const SET_ITEMS = String.raw`(?:(?:${STRING})\s*(?:,\s*|(?=\})))*`
+const MEMBERSHIP = new RegExp(String.raw`(${KEY})\s+(not\s*)?in\s*\{\s*(${SET_ITEMS})\}`, 'y')
 const EXISTENCE = new RegExp(String.raw`has\(\s*(${KEY})\s*\)`, 'y')
 const MAX_DEPTH = 100
 
@@ -66,7 +70,7 @@ class SelectorReader {
       return this.take(/\)/y) ? result : this.fail()
     }
     if (this.take(/all\(\s*\)/y)) return true
-    // `global()` stands for the resources outside all namespaces, and no pod is one of those.
+    // In a `namespaceSelector`, `global()` stands for the resources outside all namespaces, and no pod is one of those.
     if (this.take(/global\(\s*\)/y)) return false
     return this.readLabelTest()
   }

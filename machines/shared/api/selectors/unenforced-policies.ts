@@ -4,6 +4,7 @@
  * No CRD need have validated these objects, so a policy of another shape selects nothing.
  */
 import * as v from 'valibot'
+import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
 import { matchesCalicoSelector } from './calico-selector.ts'
 import type { PolicyDirection } from './network-policy-rules.ts'
@@ -23,8 +24,11 @@ export interface PolicySubject {
 /**
  * What a policy does to the connections of a pod in one direction. If it `denies`, it can block what other policies
  * allow. If it `isolates`, it blocks what no policy allows. If it only `allows`, it blocks nothing.
+ * If it `allows-all`, it also undoes the isolation by other policies.
  */
-export type PolicyEffect = 'denies' | 'isolates' | 'allows'
+export type PolicyEffect = 'denies' | 'isolates' | 'allows' | 'allows-all'
+
+const NAMESPACED_KINDS = ['CiliumNetworkPolicy', 'NetworkPolicy']
 
 const listOf = <Item extends v.GenericSchema>(item: Item) => v.nullish(v.array(item), [])
 
@@ -68,8 +72,8 @@ const ADMIN_SPEC = v.object({
 
 /** Returns the effects of the parts of a policy that select the pod in a direction. */
 export function listPolicyEffects(policy: ApiObject, pod: PolicySubject, direction: PolicyDirection): PolicyEffect[] {
-  const { namespace } = policy.metadata
-  if (namespace !== undefined && namespace !== pod.namespace) return []
+  // The kind decides, because a policy for the whole cluster is stored in a namespace if its CRD is a placeholder.
+  if (NAMESPACED_KINDS.includes(policy.kind) && policy.metadata.namespace !== pod.namespace) return []
   const { spec, specs } = policy as { readonly spec?: unknown; readonly specs?: unknown }
   const [group] = policy.apiVersion.split('/')
   if (group === 'cilium.io') return [spec, specs].flat().flatMap((each) => findCiliumEffect(each, pod, direction) ?? [])
@@ -104,7 +108,8 @@ function findCiliumEffect(value: unknown, pod: PolicySubject, direction: PolicyD
   const allowsAll = spec[direction].some(({ fromEntities, toEntities = fromEntities, ...conditions }) => {
     return Array.isArray(toEntities) && toEntities.includes('all') && Object.keys(conditions).length === 0
   })
-  return allowsAll || spec.enableDefaultDeny[direction] === false ? 'allows' : 'isolates'
+  if (allowsAll) return 'allows-all'
+  return spec.enableDefaultDeny[direction] === false ? 'allows' : 'isolates'
 }
 
 /** Without `types`, a policy applies to the directions for which it has rules, or to ingress if it has none. */
@@ -130,10 +135,12 @@ function findCalicoEffect(value: unknown, pod: PolicySubject, direction: PolicyD
   if (!isSelected) return undefined
   const rules = spec[direction]
   if (rules.some(({ action }) => action === 'Deny')) return 'denies'
+  // Calico prints a rule without conditions with `source: {}` and `destination: {}`.
+  const isEmpty = (condition: unknown): boolean => deepEqual(condition, {})
   const allowsAll = rules.some(
-    ({ action, ...conditions }) => action === 'Allow' && Object.keys(conditions).length === 0,
+    ({ action, ...conditions }) => action === 'Allow' && Object.values(conditions).every(isEmpty),
   )
-  return allowsAll ? 'allows' : 'isolates'
+  return allowsAll ? 'allows-all' : 'isolates'
 }
 
 /** These policies do not isolate a pod: a connection that no rule matches is left to the other policies. */

@@ -9,7 +9,7 @@ import type { TrafficContext } from '#machines/container/network/traffic'
 import type { RequestFinished } from '#machines/container/network/types'
 import type { TraceRecord, TraceSink } from '#runtime/actor-system/observation/trace'
 import type { Cluster } from '#runtime/cluster/cluster'
-import { listPassedPolicies, type PassedPolicy } from '#runtime/cluster-state/queries/unenforced-policies'
+import { findPodByKey, listPassedPolicies, type PassedPolicy } from '#runtime/cluster-state/queries/unenforced-policies'
 import type { Monitor, RunContext } from '../run-context.ts'
 import type { WarningInput } from '../verdict.ts'
 
@@ -22,7 +22,7 @@ interface Sender {
 export function monitorUnenforcedPolicies(run: RunContext): Monitor | undefined {
   if (!run.isWarningOn('unenforced-policy') || run.cluster.real !== undefined) return undefined
   const warnings = new Map<string, WarningInput>()
-  const report = (passed: PassedPolicy, { isTest }: Sender): void => {
+  const report = (passed: PassedPolicy, isTest: boolean): void => {
     const property = `${passed.direction} rules of ${passed.object}`
     if (isTest) run.diagnostics.noteCheck(property)
     const isVoid = isTest && passed.mayBlock
@@ -49,7 +49,7 @@ export function monitorUnenforcedPolicies(run: RunContext): Monitor | undefined 
   }
 }
 
-function createSink({ reader }: Cluster, report: (passed: PassedPolicy, sender: Sender) => void): TraceSink {
+function createSink({ reader }: Cluster, report: (passed: PassedPolicy, isTest: boolean) => void): TraceSink {
   let version: object | undefined
   const examined = new Set<string>()
   return (record, { before }) => {
@@ -63,7 +63,9 @@ function createSink({ reader }: Cluster, report: (passed: PassedPolicy, sender: 
     if (examined.has(key)) return
     examined.add(key)
     const connection = { client: sender.pod, server: result.server, sourceIp: source.ip }
-    for (const passed of listPassedPolicies(reader, connection)) report(passed, sender)
+    // `kubectl run -i` sets `stdinOnce`, and the command of such a pod is the test's own.
+    const isAttached = findPodByKey(reader, sender.pod)?.spec.containers.some(({ stdinOnce }) => stdinOnce) === true
+    for (const passed of listPassedPolicies(reader, connection)) report(passed, sender.isTest || isAttached)
   }
 }
 

@@ -47,6 +47,8 @@ const sendTraffic: ScenarioBody = ({ traffic, run, assert }) => {
 }
 const exec: ScenarioBody = ({ kubectl, assert }) =>
   assert.ok(kubectl('exec client -- wget -qO- http://web').includes('nginx'))
+const runAttached: ScenarioBody = ({ kubectl, assert }) =>
+  assert.ok(kubectl('run test --rm -i --restart=Never --image=busybox -- wget -qO- http://web').includes('nginx'))
 const wait: ScenarioBody = ({ eventually }) => eventually('answers', (c) => c.request('http://web').status === 200)
 const startCaller: ScenarioBody = ({ apply, eventually }) => {
   apply(runScript('caller', 'wget -qO- http://web; sleep 9999'))
@@ -73,6 +75,7 @@ test.each<[string, object[], ScenarioBody, 'void' | 'warning' | 'silent']>([
   ['traffic past a denial, beside a NetworkPolicy', [DENY, ingressPolicy({})], sendTraffic, 'void'],
   ['a request from a pod with egress rules', [EGRESS], request({ from: 'pod/client' }), 'void'],
   ['a command in a pod with egress rules', [EGRESS], exec, 'void'],
+  ['a command in a pod of kubectl run -i', [ALLOW], runAttached, 'void'],
   ['a request past an allowance, beside a NetworkPolicy', [ALLOW, ingressPolicy({})], request(), 'warning'],
   ["an application's own connection", [DENY], startCaller, 'warning'],
   ['a request that does not come from the pod with egress rules', [EGRESS], request(), 'silent'],
@@ -86,6 +89,15 @@ test.each<[string, object[], ScenarioBody, 'void' | 'warning' | 'silent']>([
     outcome === 'void' ? [ID] : [],
     outcome === 'warning' ? [ID] : [],
   ])
+})
+
+test.each([
+  ['allows everything', { fromEntities: ['all'] }, ALLOW, 'passed'],
+  ['allows everything, but cannot undo a denial', { fromEntities: ['all'] }, DENY, 'inconclusive'],
+  ['allows only some clients', { fromEntities: ['host'] }, ALLOW, 'inconclusive'],
+])('a second unenforced policy that %s', (_, rule, first, status) => {
+  const second = { ...guard('web', { ingress: [rule] }), metadata: { name: 'second' } }
+  expect(judge([first, second], request()).status).toBe(status)
 })
 
 test('the verdict names the check, says why it is void, and what to write', () => {

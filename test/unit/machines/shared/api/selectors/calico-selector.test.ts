@@ -22,6 +22,11 @@ test.each([
   ["app = 'web-api'", false],
   ['!(all()', false],
   ['all() all()', false],
+  ["app notin{'db',} && app startswith'web' && ! !has( app )", true],
+  ['app not in {}', true],
+  ["app in {'db' 'web-api'}", false],
+  ["app in {,'web-api'}", false],
+  ["!app-contains 'x'", false],
 ])('the selector %j gives %s', (selector, expected) => {
   expect(matchesCalicoSelector(selector, LABELS)).toBe(expected)
 })
