@@ -1,7 +1,7 @@
 /** Reads the paths that a test passes to `apply`, to the cluster option `manifests` and to `loadManifests`. */
 
 import { hash } from 'node:crypto'
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { LRUCache } from 'lru-cache'
 import { tryCall } from '#actor-model/base/try-call'
@@ -66,9 +66,7 @@ function read(files: readonly string[], profile: ApiProfile, namespace: string):
     return { manifests: collectInputFiles(noteDigest, () => loadTestManifests(files, profile, { namespace })), digests }
   } catch (error) {
     if (!(error instanceof InvalidInputError)) throw error
-    const hint = error.message.endsWith('no such file or folder')
-      ? '. A path is relative to the working directory.'
-      : ''
+    const hint = files.every((file) => existsSync(file)) ? '' : '. A path is relative to the working directory.'
     throw new InvalidManifestError(error.message + hint)
   }
 }

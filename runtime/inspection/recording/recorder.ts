@@ -299,7 +299,8 @@ export class TraceRecorder {
       this.programActors.addRunningActors(address, snapshot.context as ContainerContext)
     }
     this.pending.actors = addOpenStreams(this.pending.actors, system)
-    this.mark('note', 'Trace starts')
+    this.catchUp()
+    this.addMarker({ kind: 'note', text: 'Trace starts', step: this.addStep({ label: 'note' }), isTraceStart: true })
   }
 
   /** Adds the step in which an actor has handled an event. */

@@ -323,6 +323,8 @@ export interface TimelineMarker {
   readonly cause?: number
   /** Set where an announced fault starts, or extends to a new container. */
   readonly faultId?: number
+  /** @internal Set on the note with which the recorder begins. */
+  readonly isTraceStart?: true
   /** @internal Set where an announced fault only extends to a new container. */
   readonly isContinuation?: true
   /** @internal Set for the command by which `cluster.load` sets or removes its annotation. */

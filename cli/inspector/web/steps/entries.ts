@@ -52,7 +52,7 @@ function listMarkerEntries(trace: ClusterTrace): Entry[] {
   const markers = foldFaultMarkers(trace, listSummaryMarkers(trace))
     .filter(({ kind, verdict }) => LISTED_MARKERS.has(kind) && !verdict)
     // The recorder's note on the start of the trace is not something that was done.
-    .filter(({ text }) => text !== 'Trace starts')
+    .filter(({ isTraceStart }) => !isTraceStart)
     // The cloud stops an instance as soon as a fault tells it to, and that fault is listed.
     .filter(({ outage }) => outage?.instance !== 'stopped')
   return markers.map(({ kind, step, text, outage }) => {
