@@ -12,7 +12,7 @@ const MAX_INSTANT_MS = 1_000
 /** The checks of a script so far. */
 export interface CheckState {
   /** All conditions, in the order of their declaration. */
-  readonly conditions: readonly Reads[]
+  readonly conditions: readonly (Reads & { readonly sinceMs: number })[]
   /** Those of them that are still being evaluated. */
   readonly active: readonly Reads[]
   readonly waits: number
@@ -70,9 +70,10 @@ export class CheckLog {
     const { now, lastRunEndMs } = this.cluster.clock
     const { conditions, waits } = this.readState()
     const declared = conditions.slice(lastAction.conditionCount)
-    const hasAwaited = waits > lastAction.waits || declared.some(({ kind }) => kind === 'eventually')
-    const hasWaited = lastRunEndMs > lastAction.atMs || (hasAwaited && now > lastAction.atMs)
-    return !hasWaited
+    // The time that the command itself has taken does not count for an `eventually` that was true at once.
+    const hasAwaitedCondition = declared.some(({ kind, sinceMs }) => kind === 'eventually' && now > sinceMs)
+    const hasUsedWait = waits > lastAction.waits && now > lastAction.atMs
+    return !(hasAwaitedCondition || hasUsedWait || lastRunEndMs > lastAction.atMs)
   }
 
   /** Whether a total of some traffic may have grown past a value that the script has read, as in `succeeded > before`. */

@@ -29,6 +29,8 @@ const EXAMINATION_INTERVAL_MS = 5_000
 
 /** A condition of a test, with what it has read and returned so far. */
 export class Condition extends Reads {
+  /** The simulated time at which the condition was declared. */
+  readonly sinceMs: number
   wasTrue = false
   /** Whether the last evaluation has read `Date` or `now`, so that time alone may change the result. */
   readsClock = false
@@ -40,7 +42,6 @@ export class Condition extends Reads {
   private readonly predicate: ClusterPredicate
   /** The kind and the name, with which an error begins. */
   private readonly label: string
-  private readonly sinceMs: number
   private evaluatedRevision = Infinity
   private hasReadHeartbeats = false
 
