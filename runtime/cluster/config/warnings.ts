@@ -62,7 +62,7 @@ export const WARNINGS = {
   'wrong-namespace': {
     group: 'Conditions',
     meaning:
-      'A condition or an assertion listed objects in a namespace that never had any of that kind, while another namespace did. A check such as `every(…)` is true for an empty list, so it may have checked nothing. You also get this warning if a check reads the output of `kubectl get` for a namespace that never existed.',
+      'A condition, a `runUntil` or an assertion listed objects in a namespace that never had any of that kind, while another namespace did. A check such as `every(…)` is true for an empty list, so it may have checked nothing. You also get this warning if a check reads the output of `kubectl get` for a namespace that never existed.',
     voidIf:
       'the check searched the list, with a selector or a method such as `every` or `filter`, and nothing tried to create such an object in that namespace. It is also inconclusive if the namespace never existed',
     cure: "Pass the right namespace to the query, as in `c.pods({ namespace: 'shop' })`. To assert that a namespace has no such object, use `exists`, the `length` of the whole list, or `kubectl get` with `--namespace`.",
@@ -195,7 +195,7 @@ export const WARNINGS = {
   'missing-topology': {
     group: 'Setup',
     meaning:
-      'A topology spread constraint, or a required pod affinity or anti-affinity, has a `topologyKey` that no node ever had as a label. The default nodes have no zone and no region. Without the label, an anti-affinity keeps no pods apart, `ScheduleAnyway` spreads nothing, and an affinity or `DoNotSchedule` lets the pod run nowhere. So the verdict may differ on your real cluster. You also get this warning if several pods of a workload, such as the old and the new pod of a rolling update, shared a ReadWriteOnce claim only because the default StorageClass or `local-path` put them on one node. With the disk of a cloud, a pod on another node would fail with a Multi-Attach error.',
+      'A topology spread constraint, or a required pod affinity or anti-affinity, has a `topologyKey` that no node ever had as a label. The default nodes have no zone and no region. Without the label, an anti-affinity keeps no pods apart, `ScheduleAnyway` spreads nothing, and an affinity or `DoNotSchedule` lets the pod run nowhere. So the verdict may differ on your real cluster. You also get this warning if several pods of a workload, such as the old and the new pod of a rolling update, shared a ReadWriteOnce claim only because the default StorageClass, or a `local-path` that is only listed under `provided`, put them on one node. With the disk of a cloud or another provided class, a pod on another node would fail with a Multi-Attach error.',
     cure: 'For a zone or a region, set the cluster option `zones`, or pass `--zones`. For another key, correct its spelling, or give the nodes that label with `labels` in the `nodePools` option. For a claim, set the cluster option `cloud` if your cluster has the disks of a cloud.',
     subject:
       'the key, such as `topology.kubernetes.io/zone`, or the claim, such as `PersistentVolumeClaim/default/data`',
