@@ -27,10 +27,10 @@ import {
   findWatchProgress,
   formatChildError,
 } from '#runtime/inspection/summaries/spawned-actors'
-import type { CoverageCheck } from '../coverage/names.ts'
 import { createActorLoopSink } from '../loops/actor-loops.ts'
 import { WriteLoopDetector } from '../loops/write-loop.ts'
 import type { Monitor, RunContext } from '../run-context.ts'
+import type { WarningInput } from '../verdict.ts'
 import { CodeSelectors } from './code-selectors.ts'
 import { FAILING_CODE_ADVICE, hasFailedRequests, listUserControllers } from './user-code.ts'
 
@@ -50,7 +50,7 @@ export function monitorWriteLoops(run: RunContext): undefined {
  * each misspelt label selector.
  */
 export function monitorActorCalls(run: RunContext): Monitor {
-  const problems = new Map<string, CoverageCheck['problem']>()
+  const problems = new Map<string, WarningInput | undefined>()
   const selectors = new CodeSelectors()
   const recordOutcome: TraceSink = (record, snapshots) => {
     const outcome = findListOutcome(record, snapshots) ?? findCallOutcome(record, snapshots)

@@ -146,9 +146,9 @@ describe('the race between the garbage collector and an adoption (kubernetes#114
       try {
         kubectl.patch('configmap/child', { metadata: ownedBy('v2') }, { type: 'merge' })
       } catch {
-        return void always('it was collected first', () => true)
+        return void always('it was collected first', (c) => !c.exists('configmaps', 'child'))
       }
-      always('it survives', (c) => !isChecked || c.exists('configmaps', 'child'))
+      always('it survives', (c) => c.exists('configmaps', isChecked ? 'child' : 'v2'))
     })
   const collector = { controllers: ['garbage-collector'] }
 
