@@ -46,7 +46,7 @@ export const WARNINGS = {
     group: 'Conditions',
     meaning:
       'A condition read an actor, such as a kubelet, that was not running. A stopped actor matches no state, so a condition such as "the actor is not in the state `failed`" is true for that reason alone.',
-    cure: 'Look the actor up inside the condition with `c.actor(…)`, so that you get the new actor after a restart. If the actor may rightly be stopped, check the `status` of its snapshot.',
+    cure: 'Look the actor up inside the condition with `c.actor(…)`, so that you get the new actor after a restart. If its host is off, power the host on first. If the actor may rightly be stopped, check the `status` of its snapshot.',
     voidIf:
       'the actor was not running from a command or fault on, and the test has no other check after that command or fault',
     subject: CONDITION,
@@ -62,7 +62,7 @@ export const WARNINGS = {
   'wrong-namespace': {
     group: 'Conditions',
     meaning:
-      'A condition, a `runUntil` or an assertion listed objects in a namespace that never had any of that kind, while another namespace did. A check such as `every(…)` is true for an empty list, so it may have checked nothing. You also get this warning if a check reads the output of `kubectl get` for a namespace that never existed.',
+      'A condition, a `runUntil` or an assertion listed objects in a namespace that never had any of that kind, while another namespace did. That list stays empty whatever happens in the other namespace, so the test may have checked nothing. You also get this warning if a check reads the output of `kubectl get` for a namespace that never existed.',
     voidIf:
       'the check searched the list, with a selector or a method such as `every` or `filter`, and nothing tried to create such an object in that namespace. It is also inconclusive if the namespace never existed',
     cure: "Pass the right namespace to the query, as in `c.pods({ namespace: 'shop' })`. To assert that a namespace has no such object, use `exists`, the `length` of the whole list, or `kubectl get` with `--namespace`.",
@@ -111,10 +111,10 @@ export const WARNINGS = {
   'early-assertion': {
     group: 'Conditions',
     meaning:
-      'The last assertion of the test ran before the last command or fault had taken effect. An assertion checks one instant: it saw the old value, and that value changed soon afterwards.',
-    cure: 'Use `eventually` to wait for the new value, or `always` to require that the old value stays.',
+      'The last check of the test ended before the last command or fault had taken effect. The check saw the old value, and that value changed soon afterwards. This applies to an assertion. It also applies to a `runUntil` that was true at once and to an `always` that was stopped at once, if the condition reads only objects and would soon have turned false.',
+    cure: 'Use `eventually` to wait for the new value, or `always` to require that the old value stays. Stop an `always` only after waiting for the effect.',
     voidIf:
-      'no time passed between the command or fault and the assertion, and nothing that the assertion read had changed',
+      'no time passed between the command or fault and the check, and nothing that the check read had changed. An `always` must also have begun no earlier than the instant of that command or fault',
   },
   'unchecked-action': {
     group: 'Conditions',
@@ -255,14 +255,14 @@ export const WARNINGS = {
     group: 'Setup',
     meaning:
       'Some of your code failed every time that it ran, so the test ran without its work. This applies to a controller or a webhook function that always threw, a `fromClient` function or a `runKubectl` command that always failed, and a `fromWatch` actor whose list requests were all rejected.',
-    cure: 'Correct the cause of the error that the warning shows.',
+    cure: 'Correct the cause of the error that the warning shows. If the code fails on purpose, also give it one input for which it succeeds.',
     voidIf:
       'the code is no webhook with `failurePolicy: Ignore`, and its errors cannot come from a fault of the test that rejects requests',
   },
   'unfired-fault': {
     group: 'Setup',
     meaning:
-      'A fault that your test asked for never fired, for example because its target was already down, or because the test ended first. The test does not show what happens under that fault.',
+      'A fault that your test asked for never fired, for example because its target was already down, or because the test ended or stopped the fault before its start. The test does not show what happens under that fault.',
     cure: 'Check the target of the fault, and let time pass beyond its `start`.',
     voidIf: 'always',
   },
