@@ -104,7 +104,6 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
   return (
     [version, seed, end?.at, end?.count, end?.steps].every(Number.isFinite) &&
     typeof setting === 'object' &&
-    setting !== null &&
     Array.isArray(operations) &&
     operations.every((entry) => Number.isFinite(entry?.at) && typeof entry.operation?.op === 'string') &&
     v.is(v.optional(buildSchema), recording.build) &&

@@ -3,6 +3,7 @@
  * in a test or a config file, which the user can edit. A recording must open all the same.
  */
 
+import { isRecord } from '#base/collections/records'
 import { parseWarningId, WARNINGS } from '#runtime/cluster/config/warnings'
 import { printErrorLine } from '../../output/terminal.ts'
 import { isScenarioReference, type RecordedTest, type RunRecording } from './recording-setup.ts'
@@ -27,10 +28,10 @@ function listWarningLevels(test: RecordedTest | undefined): (object | undefined)
 
 /** Deletes the levels of retired warnings from a recording that has just been parsed, and prints a notice. */
 export function deleteRetiredWarnings({ test, setting }: RunRecording): void {
-  const model = isScenarioReference(setting) ? setting.model : undefined
+  const model = setting !== null && isScenarioReference(setting) ? setting.model : undefined
   const retired = new Set<string>()
   for (const levels of [test, model].flatMap(listWarningLevels)) {
-    if (typeof levels !== 'object' || levels === null) continue
+    if (!isRecord(levels)) continue
     for (const id of Object.keys(levels).filter(isRetired)) {
       Reflect.deleteProperty(levels, id)
       retired.add(id)

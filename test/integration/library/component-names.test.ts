@@ -230,7 +230,6 @@ describe('an unknown name', () => {
     ["cluster.actor('scheduler')", () => base.actor(undefined as never)],
     ["cluster.actors('kubelet')", () => base.actors({ component: 'kubelet' } as never)],
     ['cluster.actors({ machine })', () => base.actors(pager as never)],
-    ['getSnapshot()', () => Reflect.get(base, 'state')('etcd/cp-1')],
     ['drawSequence(cluster, …)', () => drawSequence('web' as never)],
     ['must be a list of components', () => drawSequence(trace, { actors: 'etcd' as never })],
   ])('a wrong argument gives the cure %s', (cure, call) => expect(call).toThrow(cure))

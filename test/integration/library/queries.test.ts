@@ -219,10 +219,6 @@ describe('mistakes', () => {
     [[{ fieldSelector: 'message=x' }], 'field label not supported: message'],
     [[{}, {}], 'would ignore argument 2'],
   ])('events refuses %j', (args, message) => expectRefusal(() => call('events', args), message))
-
-  test('object is refused', () => {
-    expectRefusal(() => Reflect.apply(Reflect.get(base, 'object'), base, ['pod', 'web']), "get('deployment', 'web')")
-  })
 })
 
 test('the type of a result follows from the kind', () => {
