@@ -204,10 +204,10 @@ test.each([
   expect(Object.values(stale).filter((file) => existsSync(file))).toEqual([])
 })
 
-test('the output of kubectl get is rejected with advice, which is given once', async () => {
+test('the output of kubectl get for objects that exist is rejected with advice, which is given once', async () => {
   const exported = (name: string) =>
-    `{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name}, resourceVersion: '7' } }`
-  const { code, err } = await check(write('exported.yaml', ['a', 'b'].map(exported).join('\n---\n')))
+    `{ apiVersion: v1, kind: Namespace, metadata: { name: ${name}, resourceVersion: '7777' } }`
+  const { code, err } = await check(write('exported.yaml', ['default', 'kube-system'].map(exported).join('\n---\n')))
   expect(code).toBe(2)
   expect(err.match(/--from/g)).toHaveLength(1)
 })
