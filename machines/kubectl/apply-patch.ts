@@ -67,3 +67,15 @@ function parseLastApplied({ metadata }: ApiObject): JsonObject {
 /** kubectl and Helm create an object without its version (`Helper.Create`), so the output of `get` can be applied. */
 export const withoutResourceVersion = (object: ApiObject): ApiObject =>
   omitNestedFields(object, 'metadata', 'resourceVersion')
+
+/** Returns what `kubectl apply` sends to create an object. Its annotation keeps the nulls, as that of an update does. */
+export const toCreatedObject = (manifest: ManifestObject): ApiObject =>
+  pruneNulls(withoutResourceVersion(withLastAppliedAnnotation(manifest))) as ApiObject
+
+/** Removes the fields that are null. The API server would read an empty `cpu:` as 0, and an empty label as "". */
+function pruneNulls(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(pruneNulls)
+  if (!isRecord(value)) return value
+  const fields = Object.entries(value).filter(([, field]) => field !== null)
+  return Object.fromEntries(fields.map(([name, field]) => [name, pruneNulls(field)]))
+}

@@ -17,13 +17,7 @@ import { getPlaceholderReason } from '#manifests/placeholders'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApplyFlow, KubectlInput, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import {
-  computeApplyPatch,
-  getBuiltInResourceInfo,
-  LAST_APPLIED_ANNOTATION,
-  withLastAppliedAnnotation,
-  withoutResourceVersion,
-} from './apply-patch.ts'
+import { computeApplyPatch, getBuiltInResourceInfo, LAST_APPLIED_ANNOTATION, toCreatedObject } from './apply-patch.ts'
 import { formatObject } from './formats.ts'
 import {
   appendFailure,
@@ -76,7 +70,7 @@ export const kubectlApplyMachine = setup({
       ...appendOutput(context, { stderr: formatMissingAnnotationWarning(context, object) }),
     })),
     'create object': effect((context) => {
-      const object = withoutResourceVersion(withLastAppliedAnnotation(requireCurrentManifest(context)))
+      const object = toCreatedObject(requireCurrentManifest(context))
       return sendWrite(context, buildCreateRequest(context.user, getTarget(context), object))
     }),
     'patch object': effect((context) => {

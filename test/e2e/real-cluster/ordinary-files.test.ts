@@ -114,3 +114,28 @@ spec:
 `
   expectSameObjects(text, 'get deployment merged -o jsonpath={.spec}', '"name":"worker"')
 })
+
+test.each([
+  ['apply', '"limits":{"memory":"1Gi"}'],
+  ['create', '"limits":{"cpu":"0","memory":"1Gi"}'],
+])('kubectl %s decides what a field without a value means', (verb, limits) => {
+  const stdin = `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: empty }
+spec:
+  replicas: 0
+  selector: { matchLabels: { app: empty } }
+  template:
+    metadata: { labels: { app: empty, version: null } }
+    spec:
+      containers: [{ name: web, image: nginx, resources: { limits: { cpu: null, memory: 1Gi } } }]
+`
+  const query = 'get deployment empty -o jsonpath={.spec.template.metadata.labels}{.spec.template.spec}'
+  runReal(`${verb} -f -`, stdin)
+  const expected = runReal(query)
+  runReal('delete -f -', stdin)
+  expect(expected).toContain(limits)
+  const cluster = createCluster({ nodes: 0 })
+  cluster.kubectl(`${verb} -f -`, { stdin })
+  expect(cluster.kubectl(query)).toBe(expected)
+})

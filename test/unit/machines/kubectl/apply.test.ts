@@ -32,6 +32,13 @@ describe('kubectl apply', () => {
     expect(getKubectlResult(done.effects)).toEqual({ code: 0, lines: ['configmap/a created'] })
   })
 
+  test('creates an object without its null fields, which only the annotation keeps', () => {
+    const creating = startApply(configMap('a', { x: '1', y: null as never })).on(notFound)
+    const body = getSentRequest(creating.effects)?.body as ManifestObject['object'] & { data: unknown }
+    expect(body.data).toEqual({ x: '1' })
+    expect(body.metadata.annotations?.[LAST_APPLIED_ANNOTATION]).toContain('"y":null')
+  })
+
   test('applies on the server without reading the object', () => {
     const manifest = configMap('a', { x: '1' })
     const patching = startApply({ ...manifest, serverSide: true })
