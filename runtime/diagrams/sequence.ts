@@ -35,7 +35,7 @@ export interface SequenceMessage {
   readonly unrepeated?: readonly number[]
 }
 
-/** Lists the ranges of numbers of the rows that a fold repeats. */
+/** @internal Lists the ranges of numbers of the rows that a fold repeats. */
 export function listRepeatedRanges(fold: Pick<SequenceMessage, 'repeats' | 'unrepeated'>): [number, number][] {
   if (fold.repeats === undefined) return []
   const [first, last] = fold.repeats
