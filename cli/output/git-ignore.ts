@@ -21,22 +21,31 @@ export function ignoreInFolder(folder: string, patterns: readonly string[]): voi
 
 /**
  * Makes Git ignore one file among the user's own. The repository's `info/exclude` does that without changing a tracked
- * file. A project that has no usable repository yet gets a `.gitignore` beside the file.
+ * file. A project that has no usable repository yet gets a `.gitignore` beside the file. So does one with a rule such
+ * as `!*.json`, because every `.gitignore` outranks `info/exclude`.
  *
  * @param path An absolute path without links, whose folder exists.
  */
 export function ignoreFile(path: string): void {
   const isExcluded = excludeFromRepository(path)
-  if (!isExcluded && isInside(realpathSync('.'), path)) ignoreInFolder(dirname(path), [toPattern(basename(path))])
+  const needsRule = isExcluded ? isOfferedByGit(path) : isInside(realpathSync('.'), path)
+  if (needsRule) ignoreInFolder(dirname(path), [toPattern(basename(path))])
 }
+
+function runGit(cwd: string, args: readonly string[]) {
+  // A Git hook sets these variables for its own repository, and Git then takes `cwd` for the root.
+  const env = { ...process.env, GIT_DIR: undefined, GIT_WORK_TREE: undefined }
+  return spawnSync('git', args, { cwd, env, encoding: 'utf8' })
+}
+
+/** Only the rules count, because no further rule would hide a file that is already tracked. */
+const isOfferedByGit = (path: string): boolean =>
+  runGit(dirname(path), ['check-ignore', '--quiet', '--no-index', `./${basename(path)}`]).status === 1
 
 /** Returns false if Git finds no repository around the file, or if that repository is read-only. */
 function excludeFromRepository(path: string): boolean {
   const cwd = dirname(path)
-  // A Git hook sets these variables for its own repository, and Git then takes `cwd` for the root.
-  const env = { ...process.env, GIT_DIR: undefined, GIT_WORK_TREE: undefined }
-  const args = ['rev-parse', '--show-prefix', '--git-path', 'info/exclude']
-  const { status, stdout } = spawnSync('git', args, { cwd, env, encoding: 'utf8' })
+  const { status, stdout } = runGit(cwd, ['rev-parse', '--show-prefix', '--git-path', 'info/exclude'])
   if (status !== 0) return false
   const [prefix = '', exclude = ''] = stdout.split('\n')
   try {

@@ -49,6 +49,15 @@ test("in a results folder that the user has created, Git ignores the recordings 
   expect(listOffered()).toEqual(['notes.json'])
 })
 
+test.for(['rec.json', 'out/rec.json'])('Git ignores the private file %s despite a negated rule', (name, context) => {
+  const listOffered = initRepository(context)
+  mkdirSync(join(folder, 'out'))
+  writeFileSync(join(folder, '.gitignore'), '!*.json\n')
+  writeFileSync(join(folder, 'out/notes.json'), '')
+  writePrivateFile(join(folder, name), 'secret')
+  expect(listOffered()).toEqual(['.gitignore', 'out/notes.json'])
+})
+
 test("the user's own .gitignore keeps its rules, and gets ours once", (context) => {
   const listOffered = initRepository(context)
   vi.stubEnv('ORRERY_RESULTS_DIR', folder)
