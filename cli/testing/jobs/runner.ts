@@ -122,6 +122,9 @@ export class JobRunner {
     const results: Result[] = []
     const errors = new Map<number, unknown>()
     const position = { next: 0, finished: 0, last: inputs.length - 1 }
+    // A search plans its runs in batches, so the total of the bar may be far below the number of seeds.
+    const scope = context.kind === 'search' ? ' in this batch,' : ''
+    const addBar = (label: string) => `${formatProgressBar(position.finished, inputs.length)}${scope} ${label}`
     // Only later jobs are cancelled, so that the outcome does not depend on which job finishes first.
     const stopAfter = (index: number): void => {
       position.last = Math.min(position.last, index)
@@ -133,9 +136,7 @@ export class JobRunner {
       const controller = new AbortController()
       this.running.set(index, controller)
       latestLabel = job.label
-      progress.show(
-        inputs[0] === inputs.at(-1) ? job.label : `${formatProgressBar(position.finished, inputs.length)} ${job.label}`,
-      )
+      progress.show(inputs[0] === inputs.at(-1) ? job.label : addBar(job.label))
       try {
         const outcome = await this.executor.execute(context, job, controller.signal, showProgress)
         if (outcome.filterState !== undefined) mergeFilterState(outcome.filterState)
@@ -145,7 +146,8 @@ export class JobRunner {
         // Threads finish the jobs that they have started. On a queue, most submitted jobs are still waiting, and are
         // cancelled.
         if (isOver?.()) stopAfter(this.flags.queue === undefined ? position.next - 1 : results.length - 1)
-        progress.show(`${formatProgressBar(++position.finished, inputs.length)} ${job.label}`)
+        position.finished++
+        progress.show(addBar(job.label))
         noteProgress()
       } catch (error) {
         if (controller.signal.aborted) return
