@@ -17,7 +17,7 @@ import { DEFAULT_SEED } from '#actor-model/base/random'
 import { deriveRandom } from '#actor-model/contract'
 import { checkArguments } from '#actor-model/options/arguments'
 import { type Duration, toMilliseconds } from '#actor-model/options/duration'
-import { LIMITS } from '#actor-model/options/limits'
+import { describeExceededLimit, LIMITS } from '#actor-model/options/limits'
 import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#actor-model/options/parse'
 import { UsageError } from '#actor-model/options/usage-error'
 import { closedObject, listOf, oneOf, wholeNumber } from '#base/schema'
@@ -238,6 +238,7 @@ function planRandomJobs(firstSeed: number, seeds: number, finished: number): Sea
   return Array.from({ length }, (_, i) => ({ part: 'random', seed: firstSeed + finished + i }))
 }
 
+const TOO_MANY_SEEDS_MESSAGE = describeExceededLimit(LIMITS.seeds, 'Use fewer seeds.')
 const EMPTY_FAULT_KINDS_MESSAGE = "must not be empty. List some kinds, or use faults: 'none' to run without faults."
 
 const faultKindsSchema = v.pipe(
@@ -248,7 +249,7 @@ const faultKindsSchema = v.pipe(
 export const checkScenarioEntries = {
   ...runOptionsSchema.entries,
   budget: v.optional(wholeNumber(0)),
-  seeds: v.optional(wholeNumber(1, LIMITS.seeds.max)),
+  seeds: v.optional(v.pipe(wholeNumber(1), v.maxValue(LIMITS.seeds.max, TOO_MANY_SEEDS_MESSAGE))),
   seed: v.optional(wholeNumber(0)),
   faults: v.optional(
     v.lazy((input) => (Array.isArray(input) ? faultKindsSchema : oneOf(['all', 'default', 'none', 'pods']))),

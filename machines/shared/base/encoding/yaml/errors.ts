@@ -2,12 +2,13 @@
 import { type ErrorCode, YAMLParseError } from 'yaml'
 import { describeExceededLimit, LIMITS } from '#actor-model/options/limits'
 
-export const TOO_DEEP_MESSAGE = `nested more than ${LIMITS.nesting.max} levels deep; flatten it, or send it to orrery serve with kubectl`
+export const TOO_DEEP_MESSAGE = describeExceededLimit(LIMITS.nesting, 'Flatten the maps and lists.')
 
 const MESSAGES_BY_REASON = {
   'unknown-anchor': 'the alias has no anchor earlier in this document; quote text that starts with *',
   'circular-alias': 'the value of this alias contains itself',
-  'excessive-aliasing': 'aliases repeat too much of this document, and kubectl refuses it too; write some values out',
+  'excessive-aliasing':
+    'aliases repeat too much of this document, and kubectl refuses it too. Use fewer aliases. See docs/reference/limits.md.',
   'aliased-values': describeExceededLimit(LIMITS.aliasedValues, 'Use fewer aliases.'),
   'aliased-size': describeExceededLimit(LIMITS.aliasedSize, 'Use fewer aliases.'),
   'too-deep': TOO_DEEP_MESSAGE,

@@ -199,7 +199,12 @@ const ALIAS_BOMB_YAML = Array.from({ length: 9 }, (_, i) => `k${i + 1}: &k${i + 
 test.each<[string, Parameters<typeof orrery>]>([
   ['alias.yaml:4:7: the alias has no anchor', ['run', write('alias.yaml', `${CONFIG_MAP_YAML}data: *missing`)]],
   ['contains itself', ['run', write('cycle.yaml', `${CONFIG_MAP_YAML}data: &a {b: *a}`)]],
-  ['aliases repeat too much', ['run', write('bomb.yaml', `k0: &k0 [CustomResourceDefinition]\n${ALIAS_BOMB_YAML}`)]],
+  [
+    'Use fewer aliases. See docs/reference/limits.md',
+    ['run', write('bomb.yaml', `k0: &k0 [CustomResourceDefinition]\n${ALIAS_BOMB_YAML}`)],
+  ],
+  ['levels of nesting', ['run', write('deep.yaml', `${CONFIG_MAP_YAML}data: ${'['.repeat(300)}${']'.repeat(300)}`)]],
+  ['exceeds the limit on the number of seeds', ['test', idle, '--seeds=10000001']],
   ['no Kubernetes objects', ['run', write('empty.yaml', '---\n# nothing\n')]],
   ['crd.yaml:1:1', ['run', write('crd.yaml', 'kind: CustomResourceDefinition\nspec: {names: {}, versions: [null]}')]],
   ['--nodes: expected a whole number', ['run', web, '--nodes=1e10']],
