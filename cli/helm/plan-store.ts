@@ -66,8 +66,17 @@ function writePlan(file: string, plan: Plan): void {
   }
 }
 
+let pinnedPlans: readonly Plan[] = []
+
+/** Until the next call, these plans are used for their keys, whatever the cluster would now answer. */
+export function pinPlans(plans: readonly Plan[]): void {
+  pinnedPlans = plans
+}
+
 /** Returns the first stored plan with this key that `matches`. If there is none, it stores the result of `create`. */
 export function findOrCreatePlan(key: PlanKey, matches: (plan: Plan) => boolean, create: () => Plan): Plan {
+  const pinned = pinnedPlans.find(({ command, use }) => command === key.command && use === key.use)
+  if (pinned !== undefined) return pinned
   const folder = openPlanFolder()
   let created: Plan | undefined
   for (let index = 0; ; index++) {

@@ -1,35 +1,37 @@
 /**
- * Takes the secret values out of a lesson, whose file is made for sharing. The lesson is replayed with its values and
- * with placeholders, and both runs must show the same. Start with `removeSecrets`.
+ * Takes the secret values out of a lesson, whose file is made for sharing. The lesson runs with its values and with
+ * placeholders, and both runs must show the same. Start with `removeSecrets`.
  */
 
 import { isDeepStrictEqual } from 'node:util'
 import { tryCall } from '#actor-model/base/try-call'
 import type { KubectlFinished } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { setOperationRewriter } from '#runtime/actor-system/actor-system'
 import { observeTrace } from '#runtime/actor-system/inspect/trace'
-import { createRecording, type Recording, replayRecording } from '#runtime/actor-system/replay/record'
+import { type Recording, replayRecording } from '#runtime/actor-system/replay/record'
 import { createCluster } from '#runtime/cluster/create'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { listChanges } from '#runtime/inspection/changes/changes'
 import { listNoteCaptions } from '#runtime/inspection/changes/notes'
 import { findSentEvent } from '#runtime/inspection/recording/actions'
 import { TraceRecorder } from '#runtime/inspection/recording/recorder'
-import { learnCluster } from '#runtime/inspection/redaction/cluster-redactor'
-import { listSecretTexts, PLACEHOLDERS, withPlaceholders } from '#runtime/inspection/redaction/placeholders'
+import { learnCluster, learnOperation } from '#runtime/inspection/redaction/cluster-redactor'
+import { listSecretTexts, PLACEHOLDERS, PlaceholderWriter } from '#runtime/inspection/redaction/placeholders'
 import { REDACTED, SecretRedactor } from '#runtime/inspection/redaction/redact'
 import { ClusterTrace } from '#runtime/inspection/trace/trace'
 import { InvalidInputError } from '../common/errors.ts'
+import { listRecordedPlans, pinPlans } from '../helm/plan-store.ts'
 import { getOutputRedactor, withRedactor } from '../output/filter.ts'
 import { ProgressLine } from '../output/terminal.ts'
+import { retimeRecording } from '../testing/replay/retime.ts'
 import type { Lesson } from './protocol.ts'
+import type { RecordedInput } from './run-input.ts'
 
 type LessonRecording = Recording<ClusterOptions>
 
 /** The hash of a pod template and the suffix of a pod. They change if a value also stands in the template. */
 const GENERATED_SUFFIX = /-[bcdfghjklmnpqrstvwxz2456789]{5,10}(?![a-z\d])/g
-const MAX_COMMAND_DELAY_MS = 30_000
 
 /** Also remembers which Secret had which values, even if the run deletes the Secret. */
 class SecretCollector extends SecretRedactor {
@@ -48,62 +50,87 @@ class SecretCollector extends SecretRedactor {
 interface LessonRun {
   readonly recording: LessonRecording
   readonly hosts: readonly string[]
-  /** What a student reads: the notes, the changes from which other captions are made, and the containers' logs. */
-  readonly captions: readonly string[]
-  /** What else a test's verdict can rest on: the results of its commands and of its requests. */
-  readonly commands: readonly CommandResult[]
-  readonly requests: readonly string[]
+  /** What a student reads: the notes, the changes from which other captions are made, logs and commands' results. */
+  readonly lines: readonly string[]
 }
-
-interface CommandResult {
-  readonly address: string
-  /** The number of deliveries when the command ended. */
-  readonly count: number
-  /** The exit code and the standard output. */
-  readonly output: string
-}
-
-type Replay = (system: ActorSystem, recording: Recording) => void
 
 /**
  * Returns the lesson with placeholders for its secret values.
  *
  * @throws {InvalidInputError} When the placeholders change the lesson.
  */
-export function removeSecrets(lesson: Lesson): Lesson {
+export async function removeSecrets(lesson: Lesson, input: RecordedInput): Promise<Lesson> {
   const { recording } = lesson
   const collector = new SecretCollector(getOutputRedactor())
-  const original = withRedactor(collector, () => runLesson(recording, collector, replayRecording))
-  const shared = withPlaceholders(recording, collector)
+  const original = replayLesson(recording, collector)
   const title = collector.redactText(lesson.title)
-  if (isDeepStrictEqual(shared, recording)) return { title, recording }
+  const hasValues = (isSelected?: (value: string) => boolean): boolean =>
+    !isDeepStrictEqual(new PlaceholderWriter(collector, isSelected).replaceRecording(recording), recording)
+  if (!hasValues()) return { title, recording }
 
-  /** Returns the recording of the changed lesson, unless it shows something else. */
-  const verify = (changed: LessonRecording): LessonRecording | undefined => {
+  /** Returns the recording with placeholders, unless they change the lesson. */
+  const tryPlaceholders = async (isSelected?: (value: string) => boolean): Promise<LessonRecording | undefined> => {
+    const writer = new PlaceholderWriter(collector, isSelected)
+    const repeated = await rerunWithPlaceholders(input, writer, collector)
+    if (repeated === undefined || !isDeepStrictEqual(getVerdict(repeated), getVerdict(input))) return undefined
+    const { operations, end } = repeated.recording
+    const changed = writer.replaceRecording({ ...recording, operations, end })
     const redactor = new SecretRedactor(collector)
-    const replays: Replay[] = [replayRecording, (system) => replayByTime(system, changed, original)]
-    for (const replay of replays) {
-      const run = tryCall(() => withRedactor(redactor, () => runLesson(changed, redactor, replay)))
+    // Without a rerun, the step counts are those of the original. They are wrong if a placeholder has renamed pods.
+    for (const getRecording of [() => changed, () => withRedactor(redactor, () => retime(changed))]) {
+      const run = tryCall(() => replayLesson(getRecording(), redactor))
       if (run !== undefined && isSameRun(original, run, redactor)) return run.recording
     }
     return undefined
   }
-  const verified = verify(shared)
-  if (verified !== undefined) return { title, recording: verified }
+  const shared = await tryPlaceholders()
+  if (shared !== undefined) return { title, recording: shared }
 
   const progress = new ProgressLine()
-  const [name] =
-    [...collector.secrets].find(([key, versions]) => {
-      progress.show(`Trying placeholders in Secret ${key}`)
-      const changed = withPlaceholders(recording, collector, createValueMatcher([...versions]))
-      return !isDeepStrictEqual(changed, recording) && verify(changed) === undefined
-    }) ?? []
+  let values = describeAllValues([...collector.secrets.keys()])
+  for (const [name, versions] of collector.secrets) {
+    progress.show(`Trying placeholders in Secret ${name}`)
+    const isSelected = createValueMatcher([...versions])
+    if (!hasValues(isSelected) || (await tryPlaceholders(isSelected)) !== undefined) continue
+    values = `the values of Secret ${name}`
+    break
+  }
   progress.done()
-  const values = name === undefined ? describeAllValues([...collector.secrets.keys()]) : `the values of Secret ${name}`
   throw new InvalidInputError(
     `${title}: the playground was not written, because placeholders for ${values} change what happens in the lesson. Anyone who has the file could read the real values. If they are made up, pass --keep-secrets. For a file that only shows the run, use orrery run --report FILE.`,
   )
 }
+
+/**
+ * Runs the lesson's code again, on clusters that get placeholders for whatever secret values the code sends them.
+ * Returns undefined if the code throws, and `input` itself if it has no code.
+ */
+async function rerunWithPlaceholders(
+  input: RecordedInput,
+  writer: PlaceholderWriter,
+  collector: SecretCollector,
+): Promise<RecordedInput | undefined> {
+  if (input.rerun === undefined) return input
+  // A chart that looks up its Secret would now compute another checksum, and restart its pods. The paths of a model
+  // need different plans for one command, so they cannot be pinned.
+  if (input.recording.model === undefined) pinPlans(listRecordedPlans(input.recording.operations))
+  setOperationRewriter((operation) => {
+    // A password that the code draws at random differs from that of the first run.
+    learnOperation(collector, operation)
+    return writer.replaceOperation(operation)
+  })
+  try {
+    // The collector must not learn the stored placeholders as secret values.
+    return await withRedactor(new SecretRedactor(collector), input.rerun)
+  } catch {
+    return undefined
+  } finally {
+    setOperationRewriter(undefined)
+    pinPlans([])
+  }
+}
+
+const getVerdict = ({ outcome, recording }: RecordedInput) => [outcome?.status, recording.failure?.kind]
 
 const describeAllValues = (names: readonly string[]): string =>
   [...names.map((name) => `Secret ${name}`), 'the credentials in URLs, commands and Helm values'].join(', ')
@@ -116,47 +143,29 @@ function createValueMatcher(secrets: readonly ApiObject[]): (value: string) => b
   return (value) => texts.has(value) || redactor.findSecrets(value).length > 0
 }
 
-/**
- * Pods with other names take other steps, so the recorded step counts no longer say when an operation is due. This
- * replay goes by time, and waits a little for a command that had ended by then in the original run.
- */
-function replayByTime(system: ActorSystem, { operations, end }: Recording, original: LessonRun): void {
-  let delayMs = 0
-  const advance = (atMs: number, count: number): void => {
-    system.run(atMs + delayMs)
-    const limitMs = system.now + MAX_COMMAND_DELAY_MS
-    const ended = original.commands.filter((command) => command.count <= count)
-    const isRunning = () => ended.some(({ address }) => system.peek(address) !== undefined)
-    while (isRunning() && (system.due ?? Infinity) <= limitMs) system.step()
-    delayMs = system.now - atMs
-  }
-  for (const { at, after, operation } of operations) {
-    advance(at, after)
-    if (operation.op !== 'skip') system.operate(operation)
-  }
-  advance(end.at, end.count)
+const createLessonCluster = ({ setting }: LessonRecording) => createCluster({ ...setting, strict: false })
+
+function retime(recording: LessonRecording): LessonRecording {
+  const { operations, end } = retimeRecording(createLessonCluster(recording), recording).recording
+  return { ...recording, operations, end }
 }
 
-function runLesson(recording: LessonRecording, redactor: SecretRedactor, replay: Replay): LessonRun {
-  const cluster = createCluster({ ...recording.setting, strict: false })
+function replayLesson(recording: LessonRecording, redactor: SecretRedactor): LessonRun {
+  const cluster = createLessonCluster(recording)
   const { system } = cluster
   const recorder = new TraceRecorder(cluster)
-  const commands: CommandResult[] = []
+  const outputs: string[] = []
   const spawned = new Set(
     recording.operations.flatMap(({ operation }) => (operation.op === 'spawn' ? operation.address : [])),
   )
   observeTrace(system, (record) => {
     const finished = findSentEvent<KubectlFinished>(record, 'kubectl.finished')
     if (finished === undefined || !spawned.has(record.to)) return
-    commands.push({
-      address: record.to,
-      count: system.counts.count,
-      output: `${finished.exitCode}\n${finished.stdout}`,
-    })
+    const output = redactor.redactText(finished.stdout)
+    for (const line of output.split('\n')) outputs.push(`${finished.exitCode} ${line}`)
   })
-  const operationCount = system.recordedOperations.length
   learnCluster(redactor, cluster)
-  replay(system, recording)
+  withRedactor(redactor, () => replayRecording(system, recording))
   learnCluster(redactor, cluster)
   const trace = new ClusterTrace().append(recorder.takeChunk())
   const changes = listChanges(trace)
@@ -164,15 +173,8 @@ function runLesson(recording: LessonRecording, redactor: SecretRedactor, replay:
     JSON.stringify([text, changes[change]?.sentence, missingTarget]),
   )
   const sentences = changes.filter(({ isBackground }) => !isBackground).map(({ sentence }) => sentence)
-  const requests = trace.trafficResults.map(({ target, counter }) => `${target} ${counter}`)
-  const replayed = createRecording(system, recording.setting)
-  return {
-    recording: { ...replayed, operations: replayed.operations.slice(operationCount) },
-    hosts: system.hosts,
-    captions: [...notes, ...sentences, ...trace.logLines.map(({ text }) => text)],
-    commands,
-    requests,
-  }
+  const logs = trace.logLines.map(({ text }) => text)
+  return { recording, hosts: system.hosts, lines: [...notes, ...sentences, ...logs, ...outputs] }
 }
 
 /**
@@ -189,13 +191,5 @@ function isSameRun(first: LessonRun, second: LessonRun, redactor: SecretRedactor
       .replaceAll(PLACEHOLDERS, REDACTED)
       .replaceAll(GENERATED_SUFFIX, '')
       .replaceAll(/[\w.-]*\w/g, (word) => (unnamedHosts.has(word) ? 'host' : word))
-  const listLines = ({ captions, commands, requests }: LessonRun): Set<string> => {
-    const outputs = commands.flatMap(({ address, output }) =>
-      normalize(output)
-        .split('\n')
-        .map((line) => `${address} ${line}`),
-    )
-    return new Set([...[...captions, ...requests].map(normalize), ...outputs])
-  }
-  return isDeepStrictEqual(listLines(first), listLines(second))
+  return isDeepStrictEqual(new Set(first.lines.map(normalize)), new Set(second.lines.map(normalize)))
 }

@@ -1,7 +1,7 @@
 /**
  * Replaces the secret values in a recording with placeholders, so that people can share it and still run it. Equal
  * values get the same placeholder, and different values different ones. A script that compares two passwords, or an
- * update of a Secret, therefore behaves as before. Start with `withPlaceholders`.
+ * update of a Secret, therefore behaves as before. Start with `PlaceholderWriter`.
  */
 
 import { isObjectLike, isRecord } from '#base/collections/records'
@@ -16,6 +16,7 @@ import {
 } from '#machines/kubectl/secret-data'
 import { formatCommandLine, type KubectlCommandLine, type KubectlFile } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
+import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import type { Recording } from '#runtime/actor-system/replay/record'
 import { replaceRanges, type SecretRedactor, type SecretValues } from './redact.ts'
 import { trackUserFields } from './user-fields.ts'
@@ -27,6 +28,8 @@ const PLACEHOLDER = /^placeholder(-\d+)?$/
 /** The simulator acts on these fields, so they stay even if a Secret has a word such as `create`. */
 const STRUCTURAL_FIELD = /^(op|machine|address|to|from|notify|command|verb|resource|apiVersion|kind|type)$/
 const PEM_START = /-----BEGIN ([A-Z\d ]+)-----/g
+/** Helm stores a release as a gzip stream in base64. */
+const HELM_RELEASE_START = 'H4sIA'
 /** A line of an env file. */
 const ASSIGNMENT = /^([^#=\n]+=)(.*)$/gm
 
@@ -45,36 +48,43 @@ export function listSecretTexts(secret: ApiObject): string[] {
   return [...decoded, ...Object.values(stringData ?? {}).map(String)]
 }
 
-/**
- * Returns a copy of a recording with placeholders. Its step counts are those of the original run.
- *
- * @param redactor Must have learned the whole run. It finds the values that stand outside Secrets.
- * @param isSelected Limits the values to replace.
- */
-export function withPlaceholders<S>(
-  recording: Recording<S>,
-  redactor: SecretRedactor,
-  isSelected: (value: string) => boolean = () => true,
-): Recording<S> {
-  // An attachment, such as a rendered chart, is only for the test's code.
-  const operations = recording.operations.filter(({ operation }) => operation.op !== 'attach')
-  return new PlaceholderWriter(redactor, isSelected).replaceData({ ...recording, operations })
-}
-
-class PlaceholderWriter {
+export class PlaceholderWriter {
   private readonly redactor: SecretRedactor
   private readonly isSelected: (value: string) => boolean
   private readonly placeholders = new Map<string, string>()
   /** These texts are not searched again, which would find the frame of a PEM block in them. */
   private readonly finished = new Set<string>()
+  private keepsHelmReleases = false
 
-  constructor(redactor: SecretRedactor, isSelected: (value: string) => boolean) {
+  /**
+   * @param redactor Must have learned the whole run. It finds the values that stand outside Secrets.
+   * @param isSelected Limits the values to replace.
+   */
+  constructor(redactor: SecretRedactor, isSelected: (value: string) => boolean = () => true) {
     this.redactor = redactor
     this.isSelected = isSelected
   }
 
+  /** Returns a copy of a recording with placeholders. Its step counts are those of the original run. */
+  replaceRecording<S>(recording: Recording<S>): Recording<S> {
+    this.keepsHelmReleases = false
+    // An attachment, such as a rendered chart, is only for the test's code.
+    const operations = recording.operations.filter(({ operation }) => operation.op !== 'attach')
+    return this.replaceData({ ...recording, operations })
+  }
+
+  /**
+   * For a test that is still running. Attachments and Helm's stored releases stay, because the next Helm command reads
+   * them. The recording of that run therefore needs `replaceRecording` too.
+   */
+  replaceOperation(operation: ExternalOperation): ExternalOperation {
+    if (operation.op === 'attach') return operation
+    this.keepsHelmReleases = true
+    return this.replaceData(operation)
+  }
+
   /** Secrets are recognized by their structure, because a search of the text misses short and common values. */
-  replaceData<T>(data: T): T {
+  private replaceData<T>(data: T): T {
     const replacer = trackUserFields((key, item, isUserField) => {
       if (typeof item === 'string') return !isUserField && STRUCTURAL_FIELD.test(key) ? item : this.replaceText(item)
       if (!isRecord(item)) return item
@@ -89,6 +99,7 @@ class PlaceholderWriter {
   private replaceValue(text: string): string {
     const value = text.trim()
     if (value === '' || PLACEHOLDER.test(value) || this.finished.has(text) || !this.isSelected(value)) return text
+    if (this.keepsHelmReleases && value.startsWith(HELM_RELEASE_START)) return text
     const placeholder = this.placeholders.get(value) ?? createPlaceholder(value, this.placeholders.size + 1)
     this.placeholders.set(value, placeholder)
     return this.finish(text.replace(value, () => placeholder))

@@ -20,16 +20,20 @@ const PASSWORD = 'tulip-9-harbour-41'
 const PIN = 'Q%7'
 let fileCount = 0
 
-async function createLessonOf(body: string, keepsSecrets = false, nodes = 1) {
+async function recordLesson(body: string, nodes = 1) {
   const file = join(directory, `lesson-${fileCount++}.mjs`)
   writeFileSync(
     file,
-    `export default { name: 'Login', options: { nodes: ${nodes} }, body({ apply, kubectl, helm, note, run, waitForReady }) { ${body} } }`,
+    `import assert from 'node:assert'
+    export default { name: 'Login', options: { nodes: ${nodes} }, body({ apply, cluster, kubectl, helm, note, run, waitForReady }) { ${body} } }`,
   )
   const recorded = await recordInput([file], {})
   expect(recorded.recording.failure).toBeUndefined()
-  return createLesson('lesson', recorded, keepsSecrets)
+  return recorded
 }
+
+const createLessonOf = async (body: string, keepsSecrets = false, nodes = 1) =>
+  createLesson('lesson', await recordLesson(body, nodes), keepsSecrets)
 
 function listLeaks(lesson: object): string[] {
   const json = JSON.stringify(lesson)
@@ -133,7 +137,40 @@ test('a Helm release gets placeholders', async (context) => {
   expect(listSentences(lesson)).toContain('1/1 ready')
 })
 
+test('a Helm chart that looks up its random password for a checksum annotation gets placeholders', async (context) => {
+  useHelm(context, 4)
+  const lookUp = '{{ $key := dig `data` `KEY` (randAlphaNum 12 | b64enc) (lookup `v1` `Secret` `default` `db`) }}'
+  const deployment = toDeployment(toScript('true'))
+  Object.assign(deployment.spec.template.metadata, { annotations: { checksum: '{{ sha256sum $key }}' } })
+  const chart = writeChartOf(directory, [])
+  const documents = [toSecret('db', { data: { KEY: '{{ $key }}' } }), deployment].map((each) => JSON.stringify(each))
+  writeFileSync(join(chart, 'templates/all.yaml'), [lookUp, ...documents].join('\n---\n# YAML\n'))
+  const upgrade = `helm(${JSON.stringify(['upgrade', '--install', 'app', chart, '--wait'])});`
+  const lesson = await createLessonOf(upgrade + upgrade)
+  expect(listLeaks(lesson)).toEqual([])
+  expect(JSON.stringify(lesson)).toContain(btoa('placeholder-1'))
+})
+
+test('a recording without its code gets placeholders, although they rename the pods', async () => {
+  const env = [{ name: 'URL', value: `postgres://me:${PASSWORD}@db.example.com` }]
+  const { recording } = await recordLesson(`${toApply(DB_SECRET, toDeployment({ ...toScript('true'), env }))}
+    kubectl('scale deployment/web --replicas=3'); kubectl('rollout status deployment/web')`)
+  const file = join(directory, 'recording.json')
+  writeFileSync(file, JSON.stringify(recording))
+  const lesson = await createLesson('lesson', await recordInput([file], {}), false)
+  expect(listLeaks(lesson)).toEqual([])
+  expect(listSentences(lesson)).toContain('3/3 ready')
+})
+
 const OTHER_SECRET = toSecret('cache', { stringData: { KEY: 'harmless-4417' } })
+const READ_PASSWORD = `apply(${JSON.stringify([OTHER_SECRET, DB_SECRET])});
+  const password = atob(cluster.get('secrets', 'db').data.PASSWORD);`
+
+test("the lesson's code may quote a whole value that it reads from the cluster", async () => {
+  const lesson = await createLessonOf(`${READ_PASSWORD} note('The password is ' + password)`)
+  expect(JSON.stringify(lesson)).toMatch(/The password is placeholder-\d/)
+  expect(listLeaks(lesson)).toEqual([])
+})
 
 test.each([
   ['a pod no longer starts', toApply(OTHER_SECRET, DB_SECRET, toDeployment(toScript('echo $PASSWORD | grep -q ^tul')))],
@@ -142,6 +179,10 @@ test.each([
     `${toApply(OTHER_SECRET, DB_SECRET, toDeployment(toScript('true')))}
     kubectl(['exec', 'deployment/web', '--', 'sh', '-c', 'echo $PASSWORD | wc -c'])`,
   ],
+  ['a caption has a part of the value', `${READ_PASSWORD} note('It starts with ' + password.slice(0, 3))`],
+  ['the code branches on the value', `${READ_PASSWORD} if (password.includes('harbour')) note('It is weak.')`],
+  ['the code asserts the value', `${READ_PASSWORD} assert.match(password, /^tul/)`],
+  ['the code throws', `${READ_PASSWORD} /harbour/.exec(password).length`],
 ])('a lesson is refused with the name of the Secret if %s', async (_, body) => {
   await expect(createLessonOf(body)).rejects.toThrow(/the values of Secret default\/db change .* --keep-secrets/)
 })
