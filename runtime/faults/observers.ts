@@ -41,6 +41,8 @@ class ClusterObservers {
   readonly beforeRequest = new Emitter<[]>()
   /** What has been read of each traffic generator, by its address. */
   readonly counterReads = new Map<Address, CounterRead>()
+  /** The traffic generators of which single results have been read. Unlike the counters, those show the HTTP status. */
+  readonly resultReads = new Set<Address>()
   /** The IDs of the Ingresses and Services whose missing address a wait, a condition or a request has needed. */
   readonly awaitedAddresses = new Set<string>()
   /** A real cluster has no actors, so its traffic generators are kept here. */

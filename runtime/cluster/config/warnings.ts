@@ -166,7 +166,7 @@ export const WARNINGS = {
     meaning:
       'The only successful requests of a `traffic()` call were redirects, such as from HTTP to HTTPS. Redirects are not followed, so the requests never reached your pods, and would succeed even if your application were down.',
     cure: 'Send the traffic to the URL that the redirect leads to. To test the redirect itself, check the `status` that `request()` returns.',
-    voidIf: 'always',
+    voidIf: "the test has read neither the traffic's `lastResult` nor its `history`, which show the status",
     subject: 'the host of the URL',
   },
   'unchecked-guards': {

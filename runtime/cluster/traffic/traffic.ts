@@ -306,6 +306,7 @@ export class Traffic<Event extends EventObject = EventObject> {
   /** The result of the request that finished last. */
   get lastResult(): RequestResult | undefined {
     const { context } = this
+    getClusterObservers(this.#getSystem()).resultReads.add(this.address)
     reportRequestsRead(this.#getSystem(), this.address, () =>
       context.last?.failure ? listOutageRequests(context) : [],
     )
@@ -322,6 +323,7 @@ export class Traffic<Event extends EventObject = EventObject> {
       throw new UsageError(
         'this traffic has no history, because it was started without the option "operations". Pass that option to traffic(…)',
       )
+    getClusterObservers(this.#getSystem()).resultReads.add(this.address)
     return deepFreeze(history.values().map(nameServer)) as HistoryEntry<Event>[]
   }
   /**

@@ -282,6 +282,17 @@ test.each([
   expect(inconclusive).toMatchObject(isWarned ? [warning] : [])
 })
 
+test.each(['lastResult', 'history'])('a test that reads the redirect from %s gets only a warning', (field) => {
+  const definition = scenario('redirects', {}, ({ traffic, run, assert }) => {
+    const requests = traffic('http://shop.local', { perSecond: 5, operations: [{ event: { type: 'get' } }] })
+    run('2s')
+    assert.equal(field === 'history' ? requests.history[0]?.response?.status : requests.lastResult?.status, 302)
+  })
+  const { status, warnings } = executeScenario(definition, { cluster: forkWithRedirect() })
+  expect(status).toBe('passed')
+  expect(warnings.map(({ id }) => id)).toContain('redirected-traffic:shop.local')
+})
+
 test('redirected HTTPS traffic is not advised to use HTTPS', () => {
   const definition = scenario('serves', {}, ({ traffic, kubectl, run, assert }) => {
     kubectl(

@@ -8,6 +8,7 @@ import { getRequestedHost } from '#machines/container/network/request-names'
 import type { TrafficContext } from '#machines/container/network/traffic'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { readTrafficContext } from '#runtime/cluster/traffic/traffic'
+import { getClusterObservers } from '#runtime/faults/observers'
 import type { CoverageCheck } from '../coverage/names.ts'
 import { listTrafficGenerators } from '../coverage/traffic.ts'
 import type { Monitor, RunContext } from '../run-context.ts'
@@ -45,6 +46,8 @@ function listRedirectChecks(cluster: Cluster): CoverageCheck[] {
     const message = `The traffic to ${host} never reached your pods: its only successes were redirects from ${rule?.detail ?? 'the proxy'}.`
     const why =
       'traffic() does not follow redirects, so these requests would succeed even if your application were down.'
-    return [{ id, problem: { id: `redirected-traffic:${host}`, property, message, why, fix, isVoid: true } }]
+    // A test that reads the status of a result may be checking the redirect itself.
+    const isVoid = !getClusterObservers(cluster.system).resultReads.has(address)
+    return [{ id, problem: { id: `redirected-traffic:${host}`, property, message, why, fix, isVoid } }]
   })
 }
