@@ -10,7 +10,7 @@ export const SITE_NOTICES_FILE = 'third-party-licenses.txt'
 
 /**
  * Mermaid's script is copied ready-made, so the bundler does not see what it contains. That is Mermaid's dependencies,
- * and two libraries that Mermaid inlines without declaring them. The tools include Langium only for its licences.
+ * and two libraries that Mermaid inlines without declaring them. The tools include those two only for their licences.
  */
 const MERMAID_PACKAGES = ['mermaid', 'js-yaml', 'langium']
 
