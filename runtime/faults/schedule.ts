@@ -96,6 +96,8 @@ export interface ScheduledFault extends FaultState {
   readonly original: Fault
   /** Whether another fault has started this one, as a part of its own effect. */
   readonly isNested?: boolean
+  /** Whether the fault was stopped before it had started. */
+  readonly isCancelled?: boolean
   /** The user's code on which a generated fault has acted. */
   readonly hits?: readonly UserCode[]
   /** Whether a connection stays silent until `endsAtMs`, although the fault has ended and affects no further call. */
@@ -274,7 +276,7 @@ export class FaultSchedule {
     const { fault, effects, status } = this.get(id)
     if (status === 'active') this.update(id, { endedAtMs: this.cluster.system.now })
     if (status === 'active' && !getFaultBehaviour(fault).isInstant) this.announce(id, 'end')
-    this.update(id, { status: 'ended', effects: [] })
+    this.update(id, { status: 'ended', effects: [], ...(status === 'pending' && { isCancelled: true }) })
     if (status === 'active') reportDnsFaults(this.cluster, this.get(id), this.all)
     for (const { effect } of effects) this.revert(effect, this.getContext(id))
   }

@@ -226,6 +226,12 @@ export class ReadLog implements ObjectReadListener {
     this.onOtherRead(description, describeResult)
   }
 
+  /** Lists the reads of the last evaluation, unless it has also read something that is no API object, such as an actor. */
+  listObjectReads(): ObjectRead[] | undefined {
+    const readsOnlyObjects = this.otherReads.size === 0 && this.lastActor === undefined
+    return readsOnlyObjects ? [...this.reads.values()] : undefined
+  }
+
   /** Returns what the last evaluation has read. Call `describeFailure` first, which finds the pod that the condition picked. */
   summarize(): ConditionReads {
     const named = this.listLatestFirst().filter(({ name }) => name !== undefined)

@@ -151,6 +151,7 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
     isDue: () => log.actorReads.hasChanged,
   })
   rejectUnmodelled(cluster)
+  if (met && cluster.clock.now === startMs) cluster.queries.listener?.onInstantWait(condition)
   if (met) return
   cluster.reader.mirror?.requireEveryWrite('runUntil', startMs, log.mirroredResources)
   // The reasons come first, because describing the reads calls the condition again, which overwrites the last attempt.

@@ -37,6 +37,8 @@ export interface QueryListener<Cluster> extends FaultNameListener {
   onFork(fork: Cluster): void
   /** Returns the function that `runUntil` evaluates in place of `evaluate`, and the log of what that reads. */
   onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, ReadLog]
+  /** Follows the `onWait` of a `runUntil` whose condition was true at once. */
+  onInstantWait(condition: (cluster: Cluster) => unknown): void
 }
 
 export class TrackedQueries<Cluster extends ObservedControlPlane> {

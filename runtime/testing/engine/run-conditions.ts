@@ -139,7 +139,8 @@ export class RunConditions {
     if (isFirstAlways) this.actions.anchorFaults({ isOrigin: true })
     cluster.clock.catchUp()
     const condition = this.createCondition('always', name, predicate)
-    const period = generatedFaults.addTestedPeriod(cluster.system.now, Infinity)
+    const sinceMs = cluster.system.now
+    const period = generatedFaults.addTestedPeriod(sinceMs, Infinity)
     const verify = (): void => {
       if (this.isAbandoned) return
       const { sampler } = this
@@ -171,6 +172,7 @@ export class RunConditions {
       condition.examineAgain()
       // A change to a variable of the script triggers no observer, so the condition is evaluated one last time.
       this.run.guard(verify)()
+      names.endedConditions.emit({ reads: condition, predicate, sinceMs })
     }
     return refuseUnknownMembers({ stop }, 'the handle of always')
   }

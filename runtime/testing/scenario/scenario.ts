@@ -33,7 +33,7 @@ import type { FaultGenerator } from '../engine/faults/generated-faults.ts'
 import { type FinishedRun, runTest, type TestRun } from '../engine/run.ts'
 import { type RunOptions, runOptionsSchema } from '../engine/run-options.ts'
 import { judge, type Verdict } from '../engine/verdict.ts'
-import { warnOfEarlyAssertion } from '../engine/warnings/early-assertion.ts'
+import { warnOfEarlyAssertion, watchForEarlyCondition } from '../engine/warnings/early-assertion.ts'
 import { lookForLateCrash } from '../engine/warnings/late-crashes.ts'
 import { createScenarioContext, type ScenarioContext } from './context.ts'
 import { SCENARIO } from './front-end.ts'
@@ -157,7 +157,7 @@ export interface RunScenarioOptions extends RunOptions {
    */
   readonly beforeScript?: ((run: TestRun) => void) | undefined
   /**
-   * Whether to find out in forks if the last assertion came too early, and if a container crashes later.
+   * Whether to find out in forks if the last check came too early, and if a container crashes later.
    * Default: only without `faults`.
    *
    * @internal
@@ -259,7 +259,9 @@ function playScenario(scenario: Scenario, run: TestRun, options: RunScenarioOpti
   run.generatedFaults.inject(
     typeof faults === 'function' ? faults : faults.filter((fault) => !countsRequestsOfSetup(fault)),
   )
+  const { checksInForks = typeof faults !== 'function' && faults.length === 0 } = options
   const reads = run.logScriptReads()
+  const warnOfEarlyCondition = checksInForks ? watchForEarlyCondition(run) : undefined
   let result: unknown
   try {
     result = body(createScenarioContext(run))
@@ -278,9 +280,9 @@ function playScenario(scenario: Scenario, run: TestRun, options: RunScenarioOpti
     run.conditions.completeWindows()
     cluster.system.send(address, { type: 'traffic.stop' })
   }
-  const { checksInForks = typeof faults !== 'function' && faults.length === 0 } = options
   if (checksInForks) {
     warnOfEarlyAssertion(run, reads.lastAction, reads.listForFinalAssertion())
+    warnOfEarlyCondition?.()
     run.onFinish(() => lookForLateCrash(run))
   }
   reads.stop()

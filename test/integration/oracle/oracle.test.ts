@@ -119,6 +119,21 @@ test.each<[VoidRule, OracleCase['script']]>([
   ],
   ['the last assertion is early', [{ type: 'powerOff', host: 'node-1' }, NODE_IS_READY]],
   [
+    'the last condition is early',
+    [
+      { type: 'powerOff', host: 'node-1' },
+      { type: 'runUntil', condition: NODE_IS_READY.condition, within: 5_000 },
+    ],
+  ],
+  [
+    'the last condition is early',
+    [
+      { type: 'always', condition: NODE_IS_READY.condition, throwsIfFalse: false },
+      { type: 'powerOff', host: 'node-1' },
+      { type: 'endAlways' },
+    ],
+  ],
+  [
     'an always has lost its data',
     [
       { type: 'apply', manifest: createService(), isCaught: false },
@@ -135,7 +150,7 @@ test.each<[VoidRule, OracleCase['script']]>([
   ],
 ])('a case is inconclusive if %s', async (rule, script) => {
   const testCase = { seed: 1, nodes: 1, seeds: 1, schedule: [], script }
-  const scenario = await loadCase(directory, rule.replaceAll(' ', '-'), testCase)
+  const scenario = await loadCase(directory, `${rule.replaceAll(' ', '-')}-${script.length}`, testCase)
   const { expected, actual } = compareRunScenario(testCase, playCase(testCase, scenario).reported)
   expect([expected.outcomes, actual]).toEqual([[{ status: 'inconclusive' }], { status: 'inconclusive' }])
   expect(expected.rules).toContain(rule)

@@ -80,7 +80,11 @@ export const RULES = [
 export type Rule = (typeof RULES)[number] | VoidRule
 
 /** The ways in which a check of a case can be void. Generated cases seldom have one, so each has a fixed case. */
-export type VoidRule = 'a fault never fires' | 'the last assertion is early' | 'an always has lost its data'
+export type VoidRule =
+  | 'a fault never fires'
+  | 'the last assertion is early'
+  | 'the last condition is early'
+  | 'an always has lost its data'
 
 /** One way to read the tolerances. */
 interface Reading {
@@ -556,6 +560,7 @@ export class RunJudge {
     if (this.testCase.script.some((step, index) => this.hasLostData(step, index, states)))
       voids.push('an always has lost its data')
     if (this.isLastAssertionEarly()) voids.push('the last assertion is early')
+    if (this.isLastConditionEarly()) voids.push('the last condition is early')
     return voids
   }
 
@@ -586,6 +591,34 @@ export class RunJudge {
     if (step.condition.query.type !== 'nodeReady' || profile !== undefined || schedule.length > 0) return false
     const isFalse = (state: State): boolean => evaluate(step.condition, state) !== true
     return this.findState(this.now.index, this.now.atMs + stableFor - SAMPLING_MS, isFalse) !== undefined
+  }
+
+  /**
+   * Whether the last check is a `runUntil` or an `always` that has seen only the instant of the last action, and whose
+   * condition is about to turn false. The shortest reading requires that only in the plainest case.
+   */
+  private isLastConditionEarly(): boolean {
+    const { script, stableFor, profile, schedule } = this.testCase
+    const [actionIndex, action] = [...this.actions].at(-1) ?? []
+    if (actionIndex === undefined || action === undefined) return false
+    const hasGeneratedFaults = profile !== undefined || schedule.length > 0
+    const isOnlyCheck = script.filter((step) => 'condition' in step).length === 1
+    return script.some((step, index) => {
+      if (step.type !== 'runUntil' && step.type !== 'always') return false
+      const start = this.calls[index]
+      const end = step.type === 'always' ? this.alwaysEnds.get(index) : this.calls[index + 1]
+      if (start === undefined || end === undefined) return false
+      const endIndex =
+        step.type === 'always' ? script.findIndex(({ type }, i) => i > index && type === 'endAlways') : index
+      if (endIndex < actionIndex || start.atMs < action.atMs || end.atMs - action.atMs >= IN_FLIGHT_MS) return false
+      const isFalse = (state: State): boolean => evaluate(step.condition, state) !== true
+      const turnsFalseBy = (untilMs: number): boolean => this.findState(end.index, untilMs, isFalse) !== undefined
+      if (this.reading.window === 'longest')
+        return hasGeneratedFaults || turnsFalseBy(this.getWindowEnd(end.atMs, stableFor))
+      const isPlain = isOnlyCheck && step.condition.query.type === 'nodeReady' && end.atMs === action.atMs
+      if (!isPlain || hasGeneratedFaults) return false
+      return turnsFalseBy(end.atMs + (stableFor ?? MIN_DEFAULT_WINDOW_MS) - SAMPLING_MS)
+    })
   }
 
   private judgeGeneratedFaults(): Pick<JudgedRun, 'hasGeneratedFault' | 'hasTestedFault'> {

@@ -65,15 +65,24 @@ export class CheckLog {
 
   /** Whether the script has acted, and has not waited since, however briefly. */
   get isAtLastAction(): boolean {
+    return !this.hasWaitedSinceAction({ ignoredWaits: 0 })
+  }
+
+  /**
+   * Whether the script has waited since its last action, however briefly. It is true before the first action.
+   *
+   * @param options.ignoredWaits The number of waits that are known to have taken no time.
+   */
+  hasWaitedSinceAction({ ignoredWaits }: { readonly ignoredWaits: number }): boolean {
     const { lastAction } = this
-    if (lastAction === undefined || this.hasTimePassedSinceAction) return false
+    if (lastAction === undefined || this.hasTimePassedSinceAction) return true
     const { now, lastRunEndMs } = this.cluster.clock
     const { conditions, waits } = this.readState()
     const declared = conditions.slice(lastAction.conditionCount)
     // The time that the command itself has taken does not count for an `eventually` that was true at once.
     const hasAwaitedCondition = declared.some(({ kind, sinceMs }) => kind === 'eventually' && now > sinceMs)
-    const hasUsedWait = waits > lastAction.waits && now > lastAction.atMs
-    return !(hasAwaitedCondition || hasUsedWait || lastRunEndMs > lastAction.atMs)
+    const hasUsedWait = waits - ignoredWaits > lastAction.waits && now > lastAction.atMs
+    return hasAwaitedCondition || hasUsedWait || lastRunEndMs > lastAction.atMs
   }
 
   /** Whether a total of some traffic may have grown past a value that the script has read, as in `succeeded > before`. */
@@ -134,7 +143,8 @@ export class CheckLog {
     return isUnasserted ? this.lastReads : this.storedReads
   }
 
-  private createMark(): CheckMark {
+  /** Returns the present point of the script, for `hasCheckSince`. */
+  createMark(): CheckMark {
     const { conditions, active, waits, assertions } = this.readState()
     const { readCount } = this
     return { atMs: this.cluster.clock.now, conditionCount: conditions.length, active, waits, assertions, readCount }

@@ -13,8 +13,10 @@
 
 import { uniqueBy } from '#actor-model/base/collections'
 import { findSimilarName } from '#actor-model/base/nearest'
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
+import { capitalize } from '#base/encoding/capitalize'
 import { PROGRAM_START_TOPIC } from '#machines/container/node-process/observation'
 import type { MvccStore } from '#machines/control-plane/etcd/mvcc/store'
 import { getStoreGeneration } from '#machines/control-plane/etcd/mvcc/store'
@@ -35,8 +37,8 @@ import { findRemovedObject } from '#runtime/cluster-state/queries/objects'
 import { findReleaseOfSecretId } from '#runtime/cluster-state/queries/release-view'
 import { isControlPlaneHost } from '#runtime/cluster-state/topology/control-planes'
 import { describeFault, type Fault, getAnyTrigger, getFaultBehaviour } from '#runtime/faults/kinds'
-import { type FaultState, listScheduledFaults } from '#runtime/faults/schedule'
-import type { RequirementProblem, WarningInput } from '../verdict.ts'
+import { type FaultState, listScheduledFaults, type ScheduledFault } from '#runtime/faults/schedule'
+import type { RequirementProblem, WarningAdvice, WarningInput } from '../verdict.ts'
 import {
   explainUnstartedProgram,
   findImageUse,
@@ -78,6 +80,14 @@ export interface RunNames {
   readonly storedLabels: readonly StoredLabels[]
 }
 
+/** A `runUntil` that was true at once, or an `always` that the script has stopped. */
+export interface EndedCondition {
+  readonly reads: Reads
+  readonly predicate: (cluster: Cluster) => unknown
+  /** When the condition was first evaluated. */
+  readonly sinceMs: number
+}
+
 const POD_OWNERS = ['deployments', 'replicasets', 'statefulsets', 'daemonsets', 'jobs', 'cronjobs']
 
 /** An update or a patch can create its object too, as a server-side apply does. */
@@ -94,6 +104,7 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
   readonly clusters: Cluster[] = []
   /** What the condition of each `runUntil` has read. */
   readonly waits: Reads[] = []
+  readonly endedConditions = new Emitter<[EndedCondition]>()
   /** Receives the queries of the condition that is being evaluated. */
   reads: Reads | undefined
   /** The queried objects that were never found, by ID. The value becomes `undefined` once a query finds the object. */
@@ -171,6 +182,11 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
       return result
     }
     return [tracked, reads]
+  }
+
+  onInstantWait(predicate: EndedCondition['predicate']): void {
+    const reads = this.waits.at(-1) as Reads
+    this.endedConditions.emit({ reads, predicate, sinceMs: reads.cluster.clock.now })
   }
 
   /**
@@ -368,14 +384,18 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
     })
     const effects = scripted
       .filter(({ fault }) => this.faultTargetProblems.get(describeFault(fault)) === undefined)
-      .map(({ fault, injected, startedAtMs, problem: reason }): CoverageCheck => {
+      .map((entry): CoverageCheck => {
+        const { fault, injected, startedAtMs } = entry
+        const unreached = explainUnreachedStart(entry)
+        const reason = entry.problem ?? unreached?.reason
         const description = describeFault(fault)
         const { interceptor, findRejection, isInstant } = getFaultBehaviour(fault)
         const hint =
           startedAtMs === undefined || isInstant
             ? 'Check the target and the start of the fault.'
             : `No ${interceptor?.countsEvent ? 'request or watch event' : 'request'} matched the fault while it was active. Check its target, or add requests or traffic for it to affect.`
-        const explanation = reason === undefined ? `. ${hint}` : `: ${reason}`
+        const advice = unreached === undefined ? '' : `. ${capitalize(unreached.fix)}`
+        const explanation = reason === undefined ? `. ${hint}` : `: ${reason}${advice}`
         const problem = `the fault "${description}" never fired, so it was not tested${explanation}`
         // An unfired fault that needs no request or pod gets a warning's ID, so that a test can allow a target that is down.
         const awaitsRequests = (getAnyTrigger(fault) ?? interceptor ?? findRejection) !== undefined
@@ -383,11 +403,13 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
           mayBeUnreached: ahead.has(description),
         })
         if (awaitsRequests || 'pods' in fault) return check
+        const guesses =
+          ' Its target may have been down already, or the connection, launch, call or change that it waits for may not have come.'
         return toWarningCheck(check, {
           id: 'unfired-fault',
           message: `The fault "${description}" never fired${reason === undefined ? '.' : `: ${reason}`}`,
-          why: 'The test does not show what happens under that fault. Its target may have been down already, the connection, launch, call or change that it waits for may not have come, or the test may have ended first.',
-          fix: "check the fault's target, and let time pass beyond its `start`, for example with run('1m').",
+          why: `The checks of the test ran without that fault.${reason === undefined ? guesses : ''}`,
+          fix: unreached?.fix ?? "check the fault's target, and that the test causes what the fault waits for.",
           isVoid: true,
         })
       })
@@ -607,4 +629,24 @@ function suggestName(name: string, candidates: readonly string[]): string {
   const similar = candidates.filter((candidate) => hasSimilarName(name, [candidate]))
   const nearest = findNearestName(name, new Set(similar))
   return nearest === undefined ? 'No similar name existed either.' : `Did you mean ${nearest}?`
+}
+
+/** Says why a fault has not reached its start, if the test has stopped the fault or has ended first. */
+function explainUnreachedStart({
+  status,
+  startsAtMs,
+  isCancelled,
+}: ScheduledFault): (Pick<WarningAdvice, 'fix'> & { readonly reason: string }) | undefined {
+  if (startsAtMs === undefined) return undefined
+  const start = `its start at ${formatSimulatedTime(startsAtMs)}`
+  if (isCancelled)
+    return {
+      reason: `the test stopped it before ${start}`,
+      fix: 'let time pass beyond that start with run(…) before you stop the fault, or remove the fault.',
+    }
+  if (status !== 'pending') return undefined
+  return {
+    reason: `the test ended before ${start}`,
+    fix: 'let time pass beyond that start with run(…) before the last check, or give the fault an earlier `start`.',
+  }
 }

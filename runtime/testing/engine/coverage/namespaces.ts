@@ -60,8 +60,8 @@ export function findWrongNamespace(
   if (other === undefined || namespaces.includes(namespace)) return undefined
   return {
     finding: `read a list that was always empty: the namespace ${namespace} has never had a ${resource.kind}, but ${other} has`,
-    why: 'A check such as every(…) is true for an empty list, so no item was checked.',
-    fix: `if you meant the other namespace, pass { namespace: '${other}' } to the query. To assert that there is none, use cluster.exists('${resource.name}', { namespace: '${namespace}' }).`,
+    why: `The list stays empty whatever happens in ${other}, so no item was checked.`,
+    fix: `if you meant the other namespace, pass { namespace: '${other}' } to the query. To assert that ${namespace} has no ${resource.kind}, require that cluster.exists('${resource.name}', { namespace: '${namespace}' }) is false, in place of searching the list.`,
     isVoid: expectsItems && !history.mayHaveTriedToCreate(resource, namespace),
   }
 }

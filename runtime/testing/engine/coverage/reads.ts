@@ -9,6 +9,7 @@
  * for one kind of problem. A condition's blind spots are the actors and states that it asks for but cannot see.
  */
 
+import { getAddressHost } from '#actor-model/contract'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { ApiObject } from '#protocol/objects'
@@ -294,13 +295,17 @@ export class Reads extends ReadLog {
     // An `eventually` may well wait for the last context of an actor, or for its successor.
     const address = isInvariant ? this.blindSpots.stoppedActor : this.blindSpots.stoppedActorAskedForState
     if (address === undefined) return undefined
-    const remedy = isInvariant
-      ? 'look the actor up inside the condition, with c.actor(…)'
-      : 'wait for the state that should follow'
+    const { system } = this.cluster
+    const host = getAddressHost(address)
+    const isHostOff = system.hosts.includes(host) && !system.isUp(host)
+    let remedy = 'wait for the state that should follow'
+    if (isInvariant) remedy = 'look the actor up inside the condition, with c.actor(…)'
+    if (isHostOff) remedy = `keep ${host} on, or call faults.powerOn('${host}') and ${remedy}`
+    const cause = isHostOff ? `, and its host ${host} is powered off` : ''
     return this.createWarning(
       'stopped-actor',
       {
-        finding: `${isInvariant ? 'ended' : 'was true'} while the actor ${address} was not running`,
+        finding: `${isInvariant ? 'ended' : 'was true'} while the actor ${address} was not running${cause}`,
         why: 'A stopped actor matches no state and its context does not change, so the condition may have been true for that reason alone.',
         fix: `${remedy}. If the actor may rightly be stopped, check the \`status\` of its snapshot.`,
       },

@@ -148,6 +148,6 @@ const formatWebhookCall = (webhook = ''): string => `call of the webhook ${webho
 const formatReconcile = (controller: string): string => `reconcile of the ${controller} controller`
 
 export const FAILING_CODE_ADVICE: WarningAdvice = {
-  why: 'That code never succeeded, so the test ran without the work that the code is meant to do.',
-  fix: 'correct the cause of that error.',
+  why: 'That code never succeeded, so all checks of the test ran without the work that the code is meant to do.',
+  fix: 'correct the cause of that error. If the code fails on purpose, also give it one input for which it succeeds.',
 }

@@ -7,8 +7,10 @@ import { createMachine } from 'xstate'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { type ClusterOptions, defineController, fromWatch } from '#runtime/public-api/index'
-import type { Verdict } from '#runtime/testing/engine/verdict'
+import { passes } from '#runtime/testing/engine/evaluation/passes'
+import { formatDiagnostics, type Verdict } from '#runtime/testing/engine/verdict'
 import { runModel } from '#runtime/testing/model/run-model'
+import type { ScenarioContext } from '#runtime/testing/scenario/context'
 import { executeScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
 import { checkScenario } from '#runtime/testing/search/seeds'
 
@@ -252,6 +254,85 @@ testRows('early-assertion', [
   ],
 ])
 
+describe('early-assertion for a condition', () => {
+  const hasTwoPods = (c: Cluster): boolean => c.deployment('web').availableReplicas >= 2
+  const scale = (s: ScenarioContext, replicas: number): void => void s.kubectl.scale('deployment/web', replicas)
+  const stopAfter = (s: ScenarioContext, act: () => unknown, predicate = hasTwoPods): void => {
+    const check = s.always('x', predicate)
+    act()
+    check.stop()
+  }
+  const playSteps = (steps: (s: ScenarioContext) => unknown): Verdict => play((s) => void steps(s))
+
+  test.each<[string, Outcome, (s: ScenarioContext) => unknown]>([
+    ['a runUntil that is true at once', 'void', (s) => [scale(s, 1), s.runUntil(hasTwoPods)]],
+    [
+      'such a runUntil with a block',
+      'void',
+      (s) => [scale(s, 1), s.runUntil(passes((c) => expect(hasTwoPods(c)).toBe(true)))],
+    ],
+    ['an always that is stopped at once', 'void', (s) => stopAfter(s, () => scale(s, 1))],
+    ['such an always before time passes', 'void', (s) => [stopAfter(s, () => scale(s, 1)), s.run('1m')]],
+    ['an always that has covered an earlier phase', 'a warning', (s) => stopAfter(s, () => [s.run('2s'), scale(s, 1)])],
+    [
+      'a runUntil that also reads what the command has changed',
+      'a warning',
+      (s) => [scale(s, 1), s.runUntil((c) => c.deployment('web').desiredReplicas === 1 && hasTwoPods(c))],
+    ],
+  ])('%s is %s', (_, outcome, steps) => expectOutcome(playSteps(steps), 'early-assertion', outcome))
+
+  test.each<[string, (s: ScenarioContext) => unknown]>([
+    ['a runUntil stays true although its value changes', (s) => [scale(s, 3), s.runUntil(hasTwoPods)]],
+    ['an always stays true although its value changes', (s) => stopAfter(s, () => scale(s, 3))],
+    [
+      'a runUntil reads what the command has written',
+      (s) => [scale(s, 1), s.runUntil((c) => c.deployment('web').desiredReplicas === 1)],
+    ],
+    [
+      'a runUntil waits for a state that does not last',
+      (s) => [scale(s, 3), s.runUntil((c) => c.deployment('web').replicas === 3 && !c.deployment('web').rolledOut)],
+    ],
+    ['a wait follows', (s) => [scale(s, 1), s.runUntil(hasTwoPods), s.runUntil((c) => !hasTwoPods(c))]],
+    [
+      'an assertion that cannot be seen follows',
+      (s) => [stopAfter(s, () => scale(s, 1)), s.run('5s'), nodeAssert.ok(!hasTwoPods(s.cluster))],
+    ],
+    [
+      'another always goes on',
+      (s) => [s.always('y', (c) => c.deployment('web').replicas > 0), stopAfter(s, () => scale(s, 1))],
+    ],
+    [
+      'an always is stopped before the action',
+      (s) => [s.always('y', (c) => c.node('node-1').ready), stopAfter(s, () => s.run('1s')), scale(s, 1)],
+    ],
+  ])('is absent if %s', (_, steps) => expect(formatDiagnostics(playSteps(steps))).toBe(''))
+
+  test.each([
+    [1, 'inconclusive'],
+    [3, 'passed'],
+  ])('in a default namespace of its own, a runUntil after scaling to %i is %s', (replicas, status) => {
+    const body: ScenarioBody = (s) => {
+      s.kubectl('create deployment web --image=nginx --replicas=2')
+      s.waitForReady()
+      scale(s, replicas)
+      s.runUntil(hasTwoPods)
+    }
+    expect(executeScenario(scenario('s', { nodes: 1, namespace: 'shop' }, body), SHORT).status).toBe(status)
+  })
+
+  test.each<[string, string, number]>([
+    ['at once', 'inconclusive', 0],
+    ['a moment', 'passed', 100],
+  ])('a runUntil for a Ready node %s after a power cut is %s', (_, status, waitMs) => {
+    const body: ScenarioBody = (s) => {
+      s.faults.powerOff('node-1')
+      s.run(waitMs)
+      s.runUntil((c) => c.node('node-1').ready)
+    }
+    expect(executeScenario(scenario('s', {}, body), { cluster: deployed.fork() }).status).toBe(status)
+  })
+})
+
 const loseRequests: ScenarioBody = (s) => {
   s.waitForReady()
   s.traffic('http://web', SLOW)
@@ -447,6 +528,23 @@ describe('failing-code', () => {
     expectOutcome(play(body, createCluster({ nodes: 0, controllers: [copier] })), 'failing-code', outcome)
   })
 
+  test('a controller that throws on purpose passes once it has one valid input', () => {
+    const picky = defineController({
+      name: 'own',
+      for: 'secrets',
+      reconcile: ({ metadata }) => void (metadata.name === 'invalid' && fail()),
+    })
+    const playWith = (...names: string[]): string => {
+      const body: ScenarioBody = (s) => {
+        for (const name of names) s.kubectl(`create secret generic ${name}`)
+        s.always('x', (c) => !c.exists('configmap', 'flag'))
+      }
+      return formatDiagnostics(play(body, createCluster({ nodes: 0, controllers: [picky] })))
+    }
+    expect(playWith('invalid')).toMatch(/all checks of the test ran without.*\n.*on purpose, also give it one input/)
+    expect(playWith('invalid', 'valid')).toBe('')
+  })
+
   test('a watch whose lists the test rejects is a warning', () => {
     const body: ScenarioBody = (s) => {
       s.faults.inject({ kind: 'fail-request', verb: 'list', resource: 'limitranges', status: 403, times: 1_000 })
@@ -486,4 +584,45 @@ test('a search is inconclusive although only its first run looks for an early as
     'early-assertion',
     'void',
   )
+})
+
+const LATE_FAULT = { kind: 'power', host: 'node-1', start: { after: '10s' } } as const
+
+test.each<[string, (s: ScenarioContext) => unknown, RegExp]>([
+  [
+    'that the test ended before a fault',
+    (s) => [s.faults.inject(LATE_FAULT), s.assert.ok(isAvailable(s.cluster))],
+    /never fired: the test ended before its start at \S+ The checks of the test ran without that fault. \[.*\n.*earlier `start`/,
+  ],
+  [
+    'that the test stopped a fault',
+    (s) => [s.faults.inject(LATE_FAULT).stop(), s.run('20s'), s.assert.ok(isAvailable(s.cluster))],
+    /never fired: the test stopped it before its start.*\n.*before you stop the fault/,
+  ],
+  [
+    "that an actor's host is off",
+    (s) => {
+      const kubelet = s.cluster.actor('kubelet/node-1')
+      s.always('x', () => kubelet.getSnapshot().error === undefined)
+      s.faults.powerOff('node-1')
+    },
+    /its host node-1 is powered off.*\n.*Fix: keep node-1 on, or call faults.powerOn/,
+  ],
+  [
+    'which list was counted too early',
+    (s) => [s.kubectl.scale('deployment/web', 3), s.assert.equal(s.pods({ labelSelector: 'app=web' }).length, 2)],
+    /The last assertion came too early: the number of pods.* that match app=web was still 2.*No time had passed/,
+  ],
+  [
+    'how to assert that a namespace has no pod',
+    (s) => {
+      s.kubectl('create namespace shop')
+      s.assert.equal(s.pods({ namespace: 'shop' }).filter(({ ready }) => !ready).length, 0)
+    },
+    /stays empty whatever happens in default.*\n.*cluster.exists\('pods', { namespace: 'shop' }\) is false/,
+  ],
+])('the verdict says %s', (_, steps, expected) => {
+  const printed = formatDiagnostics(play((s) => void steps(s)))
+  expect(printed).toMatch(/^INCONCLUSIVE/)
+  expect(printed).toMatch(expected)
 })

@@ -157,7 +157,7 @@ describe('the warning of an early assertion', () => {
       },
     ],
     [
-      '"items.length" of the whole list of pods in default was still 1',
+      'the number of pods in default was still 1',
       (t) => {
         scale(t, 2)
         expect(t.get('pods', { namespace: 'default' })).toHaveLength(1)
