@@ -100,6 +100,8 @@ test.each([
     { type: 'apply', manifest: createDeployment(1), isCaught: false },
     { type: 'run', ms: 5_000, isCaught: false },
     ...hosts.map((host) => ({ type: 'powerOff', host }) as const),
+    // Otherwise the check might also be void for coming too early.
+    { type: 'run', ms: 100, isCaught: false },
     { type, condition: { query, isNegated: false, isOptional: false }, throwsIfFalse: false },
     { type: 'endAlways' },
   ]
