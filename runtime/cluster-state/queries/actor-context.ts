@@ -19,6 +19,7 @@ import type { SchedulerContext } from '#machines/control-plane/kube-scheduler/sc
 import type { ContainerdContext } from '#machines/node/container-runtime/containerd/context'
 import type { NodeNetwork } from '#machines/node/kube-proxy/forward'
 import type { KubeletContext } from '#machines/node/kubelet/kubelet'
+import type { StatusManagerContext } from '#machines/node/kubelet/status-manager'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 
 interface ContextByMachine {
@@ -38,6 +39,7 @@ interface ContextByMachine {
   readonly 'node-pool': NodePoolInput
   readonly reflector: ContextFrom<typeof reflectorMachine>
   readonly scheduler: SchedulerContext
+  readonly 'status-manager': StatusManagerContext
   readonly traffic: TrafficContext
 }
 

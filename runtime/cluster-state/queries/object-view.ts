@@ -21,7 +21,15 @@ import {
 import { createUnexpectedlyEmptyList, getListKey } from './empty-lists.ts'
 import { listExamplePods } from './example-pods.ts'
 import type { ObjectMirror } from './object-mirror.ts'
-import { findObjectListener, reportFieldRead, toQueryResult, toSummaryList, traceSummaryField } from './reads.ts'
+import {
+  findObjectListener,
+  POD_STATUS_FIELDS,
+  reportFieldRead,
+  toQueryResult,
+  toSummaryList,
+  toWatchedResult,
+  traceSummaryField,
+} from './reads.ts'
 
 /**
  * A summary of an object. A missing object has counts of 0, empty lists, and flags that are false. Every call that takes
@@ -149,8 +157,10 @@ class ObjectViewDefinition implements ViewDefinition<Fields> {
     const listedKind = kind.lists?.[field]
     // The list has been reported with its objects, so a condition over many pods pays nothing for each field.
     if (isListed && listedKind === undefined) {
-      const isPodReadiness = field === 'ready' && object?.kind === 'Pod'
-      if (isPodReadiness) findObjectListener(source.system)?.onListedPodReady?.(object)
+      const isPod = object?.kind === 'Pod'
+      if (isPod && field === 'object') return toWatchedResult(source.system, value)
+      if (isPod && POD_STATUS_FIELDS.includes(field))
+        findObjectListener(source.system)?.onListedPodStatus?.(object, field, value)
       return field === 'object' ? toQueryResult(value) : traceSummaryField(object, field, value)
     }
     // The query has reported the object, and these fields have no value that a report could show in short.

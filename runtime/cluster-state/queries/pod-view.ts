@@ -141,6 +141,9 @@ function readContainer(view: ViewOf<Pod>, name: string): core.ContainerStatus | 
   return status && guardContainerStatus(view, status, name)
 }
 
+export const countRestarts = (pod: Pod): number =>
+  getContainerStatuses(pod).reduce((sum, { restartCount }) => sum + restartCount, 0)
+
 function readPod(
   source: ViewSource,
   { name, namespace, object }: QueriedObject<Pod>,
@@ -160,7 +163,7 @@ function readPod(
     phase: object?.status?.phase,
     statusText: object === undefined ? '' : summarizePod(object).reason,
     ready: isReady(object),
-    restarts: (object ? getContainerStatuses(object) : []).reduce((sum, { restartCount }) => sum + restartCount, 0),
+    restarts: object === undefined ? 0 : countRestarts(object),
     get actor() {
       let node = object?.spec.nodeName
       return createHandle<typeof podWorkerMachine>(source, 'pod-worker', (system) => {

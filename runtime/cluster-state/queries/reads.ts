@@ -20,6 +20,9 @@ export const WORKLOADS_RESOURCE = 'workloads'
 /** The fields of views that list pods. */
 export const POD_LIST_FIELDS: readonly string[] = ['pods', 'activePods']
 
+/** The fields of a pod's view that say how its containers are doing. */
+export const POD_STATUS_FIELDS: readonly string[] = ['phase', 'statusText', 'ready', 'restarts']
+
 /** The present value of a field, which was read from the view of one object. */
 export interface FieldRead {
   readonly target: ViewTarget
@@ -94,8 +97,8 @@ export interface ObjectReadListener extends ReadListener {
   watchObject?(object: ApiObject): ApiObject
   onFieldRead?(read: FieldRead): void
   onObjectRead?(read: ObjectRead): void
-  /** The script has read `ready` from the view of a pod in a list. The other fields of such views are not reported. */
-  onListedPodReady?(pod: ApiObject): void
+  /** The script has read one of `POD_STATUS_FIELDS` from the view of a pod in a list. Other fields are not reported. */
+  onListedPodStatus?(pod: ApiObject, field: string, value: unknown): void
   /** `every` was called on an empty list that should have items. */
   onEmptyEvery?(call: EmptyEvery): void
   /** The length of such a list was read, so the test can tell that it is empty. */

@@ -96,8 +96,9 @@ export const WARNINGS = {
   'stale-status': {
     group: 'Conditions',
     meaning:
-      'An `always` condition, a `runUntil` or an assertion read a status that nothing was updating, because your test had stopped a controller or the control plane. A Deployment then keeps its last status, and can look available although its pods are gone or their node is off. You also get this warning if an `always` condition is still active when the test ends with the control plane down.',
-    voidIf: 'the value that the check read was wrong',
+      'An `always` condition, a `runUntil` or an assertion read a status that nothing was updating, because your test had stopped a controller or the control plane. A Deployment then keeps its last status, and can look available although its pods are gone or their node is off. While the API server or etcd is down, a pod also keeps its `restarts` and `phase`, although its containers crash. You also get this warning if an `always` condition is still active when the test ends with the control plane down.',
+    voidIf:
+      "the value that the check read was wrong. A test may show that a pod's status is frozen and then catches up, so a value that the kubelet could not write gets only the warning if the control plane is back at the end",
     cure: "End the fault before the check, or check the requests from `traffic()` in place of a status. To test that a status is frozen, read the workload's `pods` in the same check.",
     subject: CONDITION,
   },
@@ -147,10 +148,11 @@ export const WARNINGS = {
   'no-data': {
     group: 'Conditions',
     meaning:
-      'An `always` condition that reads `requests.last(…)` is skipped while there are no recent requests. There were none from one of your commands or faults until the condition ended, so the condition did not check the effect of that change.',
+      'An `always` condition that reads `requests.last(…)` is skipped while there are no recent requests. There were none from one of your commands or faults until the condition ended, so the condition did not check the effect of that change. You also get this warning if traffic had used up its `requests` before your first command or fault since its start, and the later checks read only its counters.',
     cure: 'Keep the traffic running. Or end the condition before that change, by calling `stop()` on the result of `always()`.',
-    voidIf: 'always',
-    subject: CONDITION,
+    voidIf:
+      'the condition was skipped, or the traffic that was used up can have measured nothing else. It can have if a request failed, or if it followed a fault or an unchecked command',
+    subject: 'the name of the condition or, for traffic that was used up, the host of the URL',
   },
   'timing-gap': {
     group: 'Conditions',

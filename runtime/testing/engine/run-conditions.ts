@@ -350,7 +350,10 @@ export class RunConditions {
     for (const { name } of [...this.conditions, ...this.run.names.waits]) this.run.diagnostics.noteCheck(name)
     reportVacuousConditions(this.run, this.conditions, { noDataSinceMs: this.noDataSinceMs, ofStates: this.ofStates })
     this.stoppedActors.report()
-    if (!this.run.hasEnded) this.run.scriptReads?.baselines.finish(this.conditions)
+    if (!this.run.hasEnded) {
+      this.run.scriptReads?.baselines.finish(this.conditions)
+      this.run.scriptReads?.usedUpTraffic.finish(this.conditions)
+    }
     if (this.actions.countWaits() > 0) this.run.diagnostics.countCheck('waits')
   }
 

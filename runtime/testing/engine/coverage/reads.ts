@@ -63,6 +63,8 @@ export class Reads extends ReadLog {
    * Why the result was true only according to a stale status: that of the last evaluation or, for an `always`, of any.
    */
   staleStatus: string | undefined
+  /** The stale fields that were read by the last evaluation that was true only because of them. */
+  staleFields: readonly StaleField[] = []
   /** The object that the condition queried last. In `a && b`, the last query decides the result. */
   object: string | null = null
   /** The fields that the last evaluation read from views such as `cluster.deployment('web')`, in order. */
@@ -81,6 +83,8 @@ export class Reads extends ReadLog {
   private readonly printedNamespaces = new Set<string>()
   /** The counters of traffic that the condition has read, as `address/counter`. */
   readonly counters = new Set<string>()
+  /** The IDs of what the condition has read besides objects. The totals of traffic have the address of its generator. */
+  private readonly otherIds = new Set<string>()
   /** The first deleted object that made the condition vacuously true. */
   private removedObject: string | undefined
   /** The objects that the last evaluation passed to `exists`. */
@@ -156,8 +160,19 @@ export class Reads extends ReadLog {
     this.counters.add(`${address}/${counter}`)
   }
 
+  override onActorRead(address: string): void {
+    super.onActorRead(address)
+    this.otherIds.add('an actor')
+  }
+
+  /** Whether the condition has read the totals of the traffic generator at `address`, and nothing else. */
+  readsOnlyTraffic(address: string): boolean {
+    return !this.readsObjects && this.otherIds.size === 1 && this.otherIds.has(address)
+  }
+
   override onCall(call: CallRead): void {
     super.onCall(call)
+    this.otherIds.add('a call')
     for (const namespace of listPrintedNamespaces(call)) this.printedNamespaces.add(namespace)
   }
 
@@ -214,6 +229,7 @@ export class Reads extends ReadLog {
    */
   override onOtherRead(id: string, describe: () => string, cumulativeSinceMs = Infinity): void {
     super.onOtherRead(id, describe)
+    this.otherIds.add(id)
     this.cumulativeSinceMs = Math.max(this.cumulativeSinceMs ?? 0, cumulativeSinceMs)
   }
 
@@ -396,10 +412,10 @@ export class Reads extends ReadLog {
   /** Repeats the last evaluation with the value of `replace` for each stale field, and returns the problem if it matters. */
   private findDecisiveStaleField(fields: StaleFields, replace: (stale: StaleField) => unknown): string | undefined {
     const podReads = this.fields.filter(({ field }) => POD_LIST_FIELDS.includes(field))
-    let problem: string | undefined
+    const staleFields: StaleField[] = []
     const correct = (stale: StaleField | undefined, value: unknown): unknown => {
       if (stale === undefined || podReads.some(({ target }) => stale.isShownBy(target))) return value
-      problem ??= stale.problem
+      staleFields.push(stale)
       return replace(stale)
     }
     const replaceFieldRead = ({ target, field, value }: FieldRead) =>
@@ -411,7 +427,9 @@ export class Reads extends ReadLog {
     })
     // A condition that takes time cannot be repeated, so any stale field counts that it has read from a view.
     if (isStillTrue === undefined) for (const read of this.fields) replaceFieldRead(read)
-    return isStillTrue ? undefined : problem
+    if (isStillTrue || staleFields.length === 0) return undefined
+    this.staleFields = staleFields
+    return staleFields[0]?.problem
   }
 
   /**

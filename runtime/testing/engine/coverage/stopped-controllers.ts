@@ -5,7 +5,8 @@
  *
  * The pods' own status can be wrong too. Only the node lifecycle controller marks the pods of a dead node as not ready.
  * While it cannot react, a pod without a running container therefore counts as not ready. While it can, the minute that
- * it takes is ordinary behaviour, which correct tests meet.
+ * it takes is ordinary behaviour, which correct tests meet. While the API is down, a pod is also compared with the
+ * status that its kubelet is waiting to write.
  */
 
 import { formatObjectId } from '#api/assumptions/assumption'
@@ -22,6 +23,7 @@ import type { ObjectRead } from '#runtime/cluster-state/queries/reads'
 import { listCurrentControlPlanes } from '#runtime/cluster-state/topology/control-planes'
 import { listScheduledFaults } from '#runtime/faults/schedule'
 import { comparePod, type FieldValues, SUMMARIZED_KINDS } from './actual-status.ts'
+import { compareWithKubelet } from './unwritten-status.ts'
 
 /** What a test has read pods from: the view of an object, as in `deployment('web').pods`, or a query for pods. */
 export type PodSource = Pick<ObjectRead, 'resource' | 'namespace' | 'name'>
@@ -32,12 +34,23 @@ export interface StaleField extends FieldValues {
   readonly problem: string
   /** Whether the pods of `source` can show that the field is stale. A check that reads them may be testing just that. */
   readonly isShownBy: (source: PodSource) => boolean
+  /** Whether the pod's kubelet has the actual value, and cannot write it. */
+  readonly isUnwritten?: boolean
 }
+
+/**
+ * Whether a test that has just ended may have meant to read a stale field. Nothing beside a pod shows that its status is
+ * frozen, so a test of that ends the outage, after which the status catches up.
+ */
+export const mayBeMeant = ({ isUnwritten }: StaleField, { reader }: Cluster): boolean =>
+  isUnwritten === true && reader.isServing
 
 /** No two objects of these kinds share a pod. */
 const SEPARATE_WORKLOADS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job']
 
 const NODE_CONTROLLER = 'node-lifecycle-controller'
+
+const CANNOT_WRITE = 'the control plane cannot write'
 
 const CONTROLLERS = [
   NODE_CONTROLLER,
@@ -107,10 +120,11 @@ export class StaleFields {
   intercept(object: ApiObject, read: (stale: StaleField, stored: unknown) => unknown): ApiObject {
     const fields = this.list(object)
     if (fields.size === 0) return object
-    const { status } = object as { readonly status?: object }
-    const copy = { ...object, ...(status && { status: { ...status } }) }
-    for (const [field, stale] of fields) {
-      const holder = TOP_LEVEL_FIELDS.includes(field) ? copy : copy.status
+    const copy = { ...object }
+    for (const [name, stale] of fields) {
+      const path = TOP_LEVEL_FIELDS.includes(name) ? [name] : ['status', ...name.split('.')]
+      const field = path.pop() as string
+      const holder = copyAlongPath(copy, object, path)
       if (holder === undefined) continue
       const stored = Reflect.get(holder, field)
       Object.defineProperty(holder, field, { get: () => read(stale, stored), enumerable: field in holder })
@@ -119,9 +133,18 @@ export class StaleFields {
   }
 
   private list(object: ApiObject): ReadonlyMap<string, StaleField> {
-    const fields = this.known.get(object) ?? this.compare(object)
+    const fields = this.known.get(object) ?? new Map([...this.listUnwritten(object), ...this.compare(object)])
     this.known.set(object, fields)
     return fields
+  }
+
+  private listUnwritten(object: ApiObject): [string, StaleField][] {
+    const { reader, system } = this.cluster
+    if (object.kind !== 'Pod' || isCustomResource(object) || reader.isServing) return []
+    return withoutReportingReads(() => compareWithKubelet(system, object as Pod)).map(([field, values]) => {
+      const problem = describeStaleField(CANNOT_WRITE, object, field, values)
+      return [field, { ...values, problem, isShownBy: () => false, isUnwritten: true }]
+    })
   }
 
   private compare(object: ApiObject): ReadonlyMap<string, StaleField> {
@@ -136,16 +159,11 @@ export class StaleFields {
     const clockMs = system.options.epochMs + system.now
     const source = { reader, features: resolveFeatures(options), clockMs, deadPods }
     const comparison = withoutReportingReads(() => kind.compare(object as never, source))
-    const id = formatObjectId(object.kind, object.metadata)
     const isShownBy = (source: PodSource): boolean => !isPod && !this.isOtherWorkload(object, source)
-    const cause = reader.isServing ? `${controller} is not running` : 'the control plane cannot write'
+    const cause = reader.isServing ? `${controller} is not running` : CANNOT_WRITE
     for (const [field, values] of Object.entries(comparison)) {
-      const { stored, actual } = values
-      if (stored === actual) continue
-      const isShort = typeof actual !== 'object' && actual !== undefined
-      const difference = isShort ? `is ${stored}, but would be ${actual}` : 'is out of date'
-      const problem = `${cause}, so the status is stale: \`${field}\` of ${id} ${difference}`
-      fields.set(field, { ...values, problem, isShownBy })
+      if (values.stored === values.actual) continue
+      fields.set(field, { ...values, problem: describeStaleField(cause, object, field, values), isShownBy })
     }
     return fields
   }
@@ -161,6 +179,21 @@ export class StaleFields {
     const isSame = sourceKind === kind && namespace === metadata.namespace && name === metadata.name
     return !isSame && SEPARATE_WORKLOADS.includes(kind) && SEPARATE_WORKLOADS.includes(sourceKind)
   }
+}
+
+function describeStaleField(cause: string, object: ApiObject, field: string, { stored, actual }: FieldValues): string {
+  const isShort = typeof actual !== 'object' && actual !== undefined
+  const difference = isShort ? `is ${stored}, but would be ${actual}` : 'is out of date'
+  return `${cause}, so the status is stale: \`${field}\` of ${formatObjectId(object.kind, object.metadata)} ${difference}`
+}
+
+/** Returns the part of `copy` at `path`, after copying each part on the way that is still shared with `original`. */
+function copyAlongPath(copy: object, original: object, [key, ...rest]: readonly string[]): object | undefined {
+  if (key === undefined) return copy
+  const part: object | undefined = Reflect.get(original, key)
+  if (part === undefined) return undefined
+  if (Reflect.get(copy, key) === part) Reflect.set(copy, key, Array.isArray(part) ? [...part] : { ...part })
+  return copyAlongPath(Reflect.get(copy, key), part, rest)
 }
 
 /** Returns the UIDs of the pods that are stored as ready, although none of their containers runs. */

@@ -5,7 +5,13 @@
 
 import type { ApiObject } from '#protocol/objects'
 import { type ObjectRead, POD_LIST_FIELDS } from '#runtime/cluster-state/queries/reads'
-import { type PodSource, STALE_STATUS_ADVICE, type StaleField, StaleFields } from '../coverage/stopped-controllers.ts'
+import {
+  mayBeMeant,
+  type PodSource,
+  STALE_STATUS_ADVICE,
+  type StaleField,
+  StaleFields,
+} from '../coverage/stopped-controllers.ts'
 import type { RunContext } from '../run-context.ts'
 import type { AssertionMark, AssertionMarks } from './assertion-marks.ts'
 
@@ -34,8 +40,8 @@ export class AssertedStatuses {
     if (stale !== undefined) this.noteRead(stale)
   }
 
-  onListedPodReady(pod: ApiObject): void {
-    const stale = StaleFields.find(this.run.cluster)?.findInView(pod, 'ready', true)
+  onListedPodStatus(pod: ApiObject, field: string, value: unknown): void {
+    const stale = StaleFields.find(this.run.cluster)?.findInView(pod, field, value)
     if (stale !== undefined) this.noteRead(stale)
   }
 
@@ -51,7 +57,8 @@ export class AssertedStatuses {
   /** Warns if an assertion has followed the read of a stale status. */
   finish(): void {
     const { staleReads, marks } = this
-    const asserted = staleReads.find(({ mark }) => marks.isAssertedAtOnce(mark))
+    const { cluster } = this.run
+    const asserted = staleReads.find(({ mark, field }) => marks.isAssertedAtOnce(mark) && !mayBeMeant(field, cluster))
     const staleRead = asserted ?? staleReads.find(({ mark }) => marks.isAssertedLater(mark))
     if (staleRead === undefined) return
     this.run.warn({

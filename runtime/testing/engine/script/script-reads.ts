@@ -32,6 +32,7 @@ import { AssertedStatuses } from './asserted-statuses.ts'
 import { AssertionMarks } from './assertion-marks.ts'
 import { Baselines } from './baselines.ts'
 import { readAgain } from './read-again.ts'
+import { UsedUpTraffic } from './used-up-traffic.ts'
 
 /** The state just before a command or a fault of the script. */
 export interface StateBeforeAction {
@@ -62,6 +63,7 @@ export class ScriptReads implements ObjectReadListener {
   readonly baselines: Baselines
   readonly lists: AssertedLists
   readonly statuses: AssertedStatuses
+  readonly usedUpTraffic: UsedUpTraffic
   private readonly run: RunContext
   /** The latest read of each value, oldest first. */
   private readonly reads = new Map<string, ScriptRead>()
@@ -83,6 +85,7 @@ export class ScriptReads implements ObjectReadListener {
     this.baselines = new Baselines(run, this.marks)
     this.lists = new AssertedLists(run, this.marks)
     this.statuses = new AssertedStatuses(run, this.marks)
+    this.usedUpTraffic = new UsedUpTraffic(run, this.marks)
     this.stop = addScriptListener(system, this)
     const stopObserving = observeActions(run.cluster, () => {
       const traffic = listTrafficGenerators(system).map((each) => [each, readTrafficContext(system, each)] as const)
@@ -101,8 +104,8 @@ export class ScriptReads implements ObjectReadListener {
     this.baselines.onQuery(read)
   }
 
-  onListedPodReady(pod: ApiObject): void {
-    this.statuses.onListedPodReady(pod)
+  onListedPodStatus(pod: ApiObject, field: string, value: unknown): void {
+    this.statuses.onListedPodStatus(pod, field, value)
   }
 
   onEmptyEvery(call: EmptyEvery): void {
@@ -142,6 +145,7 @@ export class ScriptReads implements ObjectReadListener {
     if (last?.failure !== undefined) this.addService(last.ip)
     this.add(`${address}/${counter}`, { type: 'counter', address: address as Address, counter })
     this.baselines.onCounterRead(address as Address, counter)
+    this.usedUpTraffic.onCounterRead()
   }
 
   /** Logs a read of a traffic's results. A failure then lists the requests that have failed since the previous read. */

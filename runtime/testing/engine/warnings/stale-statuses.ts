@@ -2,15 +2,16 @@
 
 import type { StatusFreshness } from '#runtime/cluster/waits/waiting'
 import type { Reads } from '../coverage/reads.ts'
-import { STALE_STATUS_ADVICE } from '../coverage/stopped-controllers.ts'
+import { mayBeMeant, STALE_STATUS_ADVICE } from '../coverage/stopped-controllers.ts'
 import type { Condition } from '../evaluation/condition.ts'
 import type { WarningInput } from '../verdict.ts'
 
-/** Returns a warning if the condition was true only because a status was wrong, which makes the check void. */
+/** Returns a warning if the condition was true only because a status was wrong, which usually makes the check void. */
 export function findWrongStatus(condition: Reads): WarningInput | undefined {
   if (condition.staleStatus === undefined) return undefined
   const finding = `read a status that nothing was updating: ${condition.staleStatus}`
-  return condition.createWarning('stale-status', { finding, ...STALE_STATUS_ADVICE, isVoid: true })
+  const isVoid = !condition.staleFields.every((field) => mayBeMeant(field, condition.cluster))
+  return condition.createWarning('stale-status', { finding, ...STALE_STATUS_ADVICE, isVoid })
 }
 
 /**
