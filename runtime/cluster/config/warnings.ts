@@ -229,7 +229,7 @@ export const WARNINGS = {
       "A request passed a policy that the simulator does not enforce: one of Cilium's or Calico's own kinds, an AdminNetworkPolicy or a ClusterNetworkPolicy. That policy selects the pod that sent or received the request, so a real cluster may block the request.",
     cure: 'Write the rules as a NetworkPolicy, leave the policy out of the test, or run the test on a real cluster.',
     voidIf:
-      'the test itself sent the request, with `request`, `traffic` or `kubectl exec`, and the policy either has a rule that denies, or isolates a pod that no NetworkPolicy selects in that direction',
+      'the test itself sent the request, with `request`, `traffic`, `kubectl exec` or `kubectl run -i`, and the policy either has a rule that denies, or isolates the pod. Isolation does not count if a NetworkPolicy selects the pod in that direction, or if another policy allows everything',
     subject: 'the policy, such as `CiliumNetworkPolicy/default/web`',
   },
   'written-object': {

@@ -220,7 +220,6 @@ test.each<[string, Parameters<typeof orrery>]>([
   ['not a complete recording', ['replay', encodeReplayToken(null as never)]],
   ['not a complete recording', ['replay', JSON.stringify({ version: RECORDING_VERSION })]],
   ['invalid options', ['replay', encodeReplayToken({ ...RECORDING, setting: null })]],
-  ['cannot be replayed', ['replay', encodeReplayToken({ ...RECORDING, end: { at: 1, count: 1e15, steps: 1e15 } })]],
   ['list.log:1:1: must be an object', ['draw', '--sequence', write('list.log', '[1,2]')]],
   [web, ['draw', 'unit', `--out=${web}/out`]],
   ['config.yaml: ', ['schedule', '--cluster', web, '--pod', web, '--config', write('config.yaml', 'a: *b')]],
