@@ -40,7 +40,7 @@ function readUpTo(descriptor: number, maxBytes: number): Buffer {
 }
 
 /** Returns the first `maxBytes` of a file, or all of a shorter one. */
-export function readFileStart(file: string, maxBytes: number): Buffer {
+function readFileStart(file: string, maxBytes: number): Buffer {
   noteInputFiles(file)
   const descriptor = openSync(file, 'r')
   try {

@@ -3,23 +3,7 @@
  * Deployment whose quota refuses them all. `every` is then true, whatever its callback demands.
  */
 
-import type { ObjectRead, ObjectReadListener } from './reads.ts'
-
-/** A list that should have items. */
-export interface ExpectedList {
-  /** The result of `getListKey` for a read of the list. */
-  readonly key: string
-  /** Returns the query, such as `cluster.nodes()`. */
-  describe(): string
-  /** Makes up the items that the list could have if all were well. Absent if they are unknown. */
-  readonly listExamples?: (() => readonly unknown[]) | undefined
-}
-
-/** A call of `every` on an empty list. */
-export interface EmptyEvery {
-  readonly list: ExpectedList
-  readonly callback: (item: unknown, index: number, items: readonly unknown[]) => unknown
-}
+import type { EmptyEvery, ExpectedList, ObjectRead, ObjectReadListener } from './reads.ts'
 
 export const getListKey = ({ resource, namespace, name, field }: Omit<ObjectRead, 'value'>): string =>
   `${resource}/${namespace}/${name}/${field}`

@@ -8,7 +8,6 @@ import {
   type ReadListener,
 } from '#runtime/actor-system/handles/reads'
 import type { ObjectSelector } from '../names/selection.ts'
-import type { EmptyEvery, ExpectedList } from './empty-lists.ts'
 import type { ListFailedRequests } from './request-reads.ts'
 import type { Workload } from './workloads.ts'
 
@@ -22,6 +21,22 @@ export const POD_LIST_FIELDS: readonly string[] = ['pods', 'activePods']
 
 /** The fields of a pod's view that say how its containers are doing. */
 export const POD_STATUS_FIELDS: readonly string[] = ['phase', 'statusText', 'ready', 'restarts']
+
+/** A list that should have items. */
+export interface ExpectedList {
+  /** The result of `getListKey` for a read of the list. */
+  readonly key: string
+  /** Returns the query, such as `cluster.nodes()`. */
+  describe(): string
+  /** Makes up the items that the list could have if all were well. Absent if they are unknown. */
+  readonly listExamples?: (() => readonly unknown[]) | undefined
+}
+
+/** A call of `every` on an empty list. */
+export interface EmptyEvery {
+  readonly list: ExpectedList
+  readonly callback: (item: unknown, index: number, items: readonly unknown[]) => unknown
+}
 
 /** The present value of a field, which was read from the view of one object. */
 export interface FieldRead {

@@ -88,7 +88,7 @@ export function formatCommandFailure(title: string, result: KubectlResult): stri
 }
 
 /** Keeps fields readable, but out of what Node.js prints for an error that ends a script or a `node:test` case. */
-export function hideFields<T extends object>(target: T, fields: readonly (keyof T)[]): T {
+function hideFields<T extends object>(target: T, fields: readonly (keyof T)[]): T {
   for (const field of fields) Object.defineProperty(target, field, { enumerable: false })
   return target
 }

@@ -65,7 +65,7 @@ export function learnOperation(redactor: SecretRedactor, operation: ExternalOper
   else for (const secret of listOperationSecrets(operation)) redactor.learnObject(secret)
 }
 
-export function findKubectlCommand(operation: ExternalOperation): KubectlCommand | undefined {
+function findKubectlCommand(operation: ExternalOperation): KubectlCommand | undefined {
   const isKubectl = operation.op === 'spawn' && ['kubectl', 'kubectl-apply'].includes(operation.machine)
   return isKubectl ? (operation.input as KubectlInput).command : undefined
 }

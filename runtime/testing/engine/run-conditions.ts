@@ -28,9 +28,9 @@ import type { ClockSampler } from './evaluation/clock-sampler.ts'
 import { type AlwaysHandle, type ClusterPredicate, Condition, throwIfViolated } from './evaluation/condition.ts'
 import { ConditionInterpreter } from './evaluation/interpreter.ts'
 import { reportVacuousConditions } from './monitors/vacuity.ts'
-import type { RunContext } from './run-context.ts'
 import { ActionLog } from './script/action-log.ts'
 import { type ActionKind, observeActions } from './script/actions.ts'
+import type { ScriptRunContext } from './script/script-reads.ts'
 import { EventuallyCondition, type EventuallyDefinition } from './waiting/eventually.ts'
 import { PendingConditions } from './waiting/pending-conditions.ts'
 import { awaitStabilityWindow, awaitTimedFaults, needsSettling, type SettleFacts } from './waiting/settle-period.ts'
@@ -60,7 +60,7 @@ export class RunConditions {
   sampler: ClockSampler | undefined
   /** @internal */
   readonly checks: CheckLog
-  private readonly run: RunContext
+  private readonly run: ScriptRunContext
   private readonly actions: ActionLog
   private readonly stoppedActors: StoppedActors
   private readonly conditions: Condition[] = []
@@ -86,7 +86,7 @@ export class RunConditions {
    * @param anchorsFaults Whether generated faults are timed from the script's actions.
    * @internal
    */
-  constructor(run: RunContext, anchorsFaults: boolean) {
+  constructor(run: ScriptRunContext, anchorsFaults: boolean) {
     const { cluster } = run
     this.run = run
     this.actions = new ActionLog(run, anchorsFaults)

@@ -5,7 +5,6 @@ import type { ClockSampler } from './evaluation/clock-sampler.ts'
 import type { Condition } from './evaluation/condition.ts'
 import type { GeneratedFaults } from './faults/generated-faults.ts'
 import type { RunOptions } from './run-options.ts'
-import type { ScriptReads } from './script/script-reads.ts'
 import type { EventuallyContext } from './waiting/eventually.ts'
 
 /** The members of `TestRun` that its conditions and monitors use. */
@@ -24,8 +23,6 @@ export interface RunContext extends EventuallyContext {
   }
   /** The number of calls so far of the script's `assert` and of vitest's `expect`, whether or not they held. */
   readonly assertions: { readonly count: number }
-  /** What the script has read, if the front end logs that. */
-  readonly scriptReads: ScriptReads | undefined
   readonly isLookingAhead: boolean
   isWarningOn(id: WarningId): boolean
   /** Calls `step` unless the run has ended. An exception ends the run, and is not rethrown. */

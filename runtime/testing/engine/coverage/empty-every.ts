@@ -5,7 +5,7 @@
 
 import { runReadOnly } from '#runtime/actor-system/engines/reentry'
 import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
-import type { EmptyEvery } from '#runtime/cluster-state/queries/empty-lists'
+import type { EmptyEvery } from '#runtime/cluster-state/queries/reads'
 import { withoutConsoleOutput } from '../diagnostics/silence.ts'
 
 /**

@@ -16,8 +16,9 @@ import type { ApiObject } from '#protocol/objects'
 import { BlindSpots } from '#runtime/actor-system/handles/blind-spots'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { WarningName } from '#runtime/cluster/config/warnings'
-import { type EmptyEvery, getListKey } from '#runtime/cluster-state/queries/empty-lists'
+import { getListKey } from '#runtime/cluster-state/queries/empty-lists'
 import { ReadLog } from '#runtime/cluster-state/queries/read-log'
+import type { EmptyEvery } from '#runtime/cluster-state/queries/reads'
 import {
   type CallRead,
   type FieldRead,

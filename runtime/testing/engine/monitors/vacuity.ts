@@ -2,11 +2,11 @@
 
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { describeLastAttempt } from '#runtime/cluster-state/condition'
+import { hasCallbacks } from '../coverage/callbacks.ts'
 import type { Reads } from '../coverage/reads.ts'
 import { Condition, NEVER_TRUE_REMARK } from '../evaluation/condition.ts'
-import type { RunContext } from '../run-context.ts'
+import type { ScriptRunContext } from '../script/script-reads.ts'
 import type { DiagnosticInput } from '../verdict.ts'
-import { hasCallbacks } from './callbacks.ts'
 
 interface ConditionFacts {
   /** For each `always` that has had no data since some action of the script, the time of that action. */
@@ -17,7 +17,7 @@ interface ConditionFacts {
 
 /** Applies each rule below. A requirement is reported only if no run of the test meets it. */
 export function reportVacuousConditions(
-  run: RunContext,
+  run: ScriptRunContext,
   conditions: readonly Condition[],
   { noDataSinceMs, ofStates }: ConditionFacts,
 ): void {
@@ -35,7 +35,7 @@ export function reportVacuousConditions(
  * Requires each `always` and `sometimes` to have been true. Otherwise `always('paused', (c) => c.get('deploy',
  * 'web')?.spec.paused)` would pass by staying undefined.
  */
-function requireEachToBeTrueOnce({ diagnostics }: RunContext, conditions: readonly Condition[]): void {
+function requireEachToBeTrueOnce({ diagnostics }: ScriptRunContext, conditions: readonly Condition[]): void {
   const counts = new Map<string, number>()
   for (const condition of conditions.filter(({ kind }) => kind !== 'eventually')) {
     const { kind, name, wasTrue } = condition
@@ -64,7 +64,7 @@ function describeNeverTrue(condition: Condition): DiagnosticInput {
 
 /** Without this rule, a condition would pass by reading another cluster, a deleted object, or an outdated copy. */
 function requireReadsOfTestedCluster(
-  run: RunContext,
+  run: ScriptRunContext,
   conditions: readonly Condition[],
   ofStates: ConditionFacts['ofStates'],
 ): void {
@@ -90,7 +90,7 @@ function requireReadsOfTestedCluster(
  *
  * @param conditionCount How many conditions the script must have declared before a read that can affect this one.
  */
-function mayResultChange({ names, conditions }: RunContext, reads: Reads, conditionCount: number): boolean {
+function mayResultChange({ names, conditions }: ScriptRunContext, reads: Reads, conditionCount: number): boolean {
   if (reads instanceof Condition && reads.readsClock) return true
   // The script stands still while it waits for a condition.
   const mayScriptAffect = reads.kind === 'always' || conditionCount === 0
@@ -99,7 +99,7 @@ function mayResultChange({ names, conditions }: RunContext, reads: Reads, condit
 }
 
 /** Without this rule, `c.get('pods').every(…)` would pass on the empty list of `default`, with the pods in `shop`. */
-function requireListsInUsedNamespaces(run: RunContext, conditions: readonly Condition[]): void {
+function requireListsInUsedNamespaces(run: ScriptRunContext, conditions: readonly Condition[]): void {
   const checks = [...conditions, ...run.names.waits]
   const readers = [...checks, ...(run.scriptReads ? [run.scriptReads.lists] : [])]
   const foundResources = new Set(readers.flatMap((reader) => [...reader.foundResources]))
@@ -110,7 +110,7 @@ function requireListsInUsedNamespaces(run: RunContext, conditions: readonly Cond
 }
 
 /** Otherwise an `always` about recent requests would seem to cover a fault that came after the traffic had stopped. */
-function warnOfLostData(run: RunContext, noDataSinceMs: ReadonlyMap<Condition, number>): void {
+function warnOfLostData(run: ScriptRunContext, noDataSinceMs: ReadonlyMap<Condition, number>): void {
   for (const [condition, atMs] of noDataSinceMs) {
     // A condition that has never had data is inconclusive.
     if (!condition.wasTrue) continue
@@ -126,7 +126,7 @@ function warnOfLostData(run: RunContext, noDataSinceMs: ReadonlyMap<Condition, n
 }
 
 /** Otherwise "never in the state `failed`" would pass for an actor that has left that state at once. */
-function warnOfUnseenActorStates(run: RunContext, conditions: readonly Condition[]): void {
+function warnOfUnseenActorStates(run: ScriptRunContext, conditions: readonly Condition[]): void {
   const warnings = conditions
     .filter(({ kind }) => kind === 'always')
     .flatMap((condition) => condition.findUnseenState() ?? [])
@@ -134,7 +134,7 @@ function warnOfUnseenActorStates(run: RunContext, conditions: readonly Condition
 }
 
 /** Otherwise "all pods of api are ready" would pass while a quota refuses every pod. */
-function warnOfEmptyLists(run: RunContext, conditions: readonly Condition[]): void {
+function warnOfEmptyLists(run: ScriptRunContext, conditions: readonly Condition[]): void {
   const waits = [...conditions, ...run.names.waits]
   for (const warning of waits.flatMap((reads) => reads.findEmptyEvery() ?? [])) run.warn(warning)
 }

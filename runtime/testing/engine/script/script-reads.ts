@@ -13,8 +13,8 @@ import { addScriptListener } from '#runtime/actor-system/handles/reads'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { readTrafficContext } from '#runtime/cluster/traffic/traffic'
 import { describeUnmetCondition } from '#runtime/cluster/waits/readiness'
-import type { EmptyEvery, ExpectedList } from '#runtime/cluster-state/queries/empty-lists'
 import { type ConditionReads, getReadKey, ReadLog } from '#runtime/cluster-state/queries/read-log'
+import type { EmptyEvery, ExpectedList } from '#runtime/cluster-state/queries/reads'
 import {
   type CallRead,
   type FieldRead,
@@ -33,6 +33,12 @@ import { AssertionMarks } from './assertion-marks.ts'
 import { Baselines } from './baselines.ts'
 import { readAgain } from './read-again.ts'
 import { UsedUpTraffic } from './used-up-traffic.ts'
+
+/** A run as those parts see it that also use its script's reads. */
+export interface ScriptRunContext extends RunContext {
+  /** What the script has read, if the front end logs that. */
+  readonly scriptReads: ScriptReads | undefined
+}
 
 /** The state just before a command or a fault of the script. */
 export interface StateBeforeAction {

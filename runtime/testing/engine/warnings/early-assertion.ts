@@ -28,9 +28,8 @@ import type { CheckMark } from '../coverage/check-log.ts'
 import type { EndedCondition } from '../coverage/names.ts'
 import { withoutConsoleOutput } from '../diagnostics/silence.ts'
 import { canLookAhead } from '../look-ahead/look-ahead.ts'
-import type { RunContext } from '../run-context.ts'
 import { readAgain } from '../script/read-again.ts'
-import type { ScriptRead, StateBeforeAction } from '../script/script-reads.ts'
+import type { ScriptRead, ScriptRunContext, StateBeforeAction } from '../script/script-reads.ts'
 import { awaitDecision } from '../waiting/pending-conditions.ts'
 import { StabilityWindow } from '../waiting/stability-window.ts'
 
@@ -67,7 +66,7 @@ interface InstantCheck {
  * and changes in the fork within one stability window.
  */
 export function warnOfEarlyAssertion(
-  run: RunContext,
+  run: ScriptRunContext,
   action: StateBeforeAction | undefined,
   reads: readonly ScriptRead[],
 ): void {
@@ -90,7 +89,7 @@ export function warnOfEarlyAssertion(
  *
  * @returns A function for the end of the script, which examines that condition unless a check or an action has followed.
  */
-export function watchForEarlyCondition(run: RunContext): () => void {
+export function watchForEarlyCondition(run: ScriptRunContext): () => void {
   const { cluster } = run
   const { checks } = run.conditions
   let last: { readonly check: InstantCheck; readonly mark: CheckMark } | undefined
@@ -121,7 +120,7 @@ export function watchForEarlyCondition(run: RunContext): () => void {
   }
 }
 
-const mayExamine = (run: RunContext): boolean => run.isWarningOn('early-assertion') && canLookAhead(run.cluster)
+const mayExamine = (run: ScriptRunContext): boolean => run.isWarningOn('early-assertion') && canLookAhead(run.cluster)
 
 /** Calls the user's code, so the test function must have returned. */
 function isFalse(predicate: EndedCondition['predicate'], fork: Cluster): boolean {
@@ -132,7 +131,7 @@ function isFalse(predicate: EndedCondition['predicate'], fork: Cluster): boolean
   }
 }
 
-function warnIfEarly(run: RunContext, check: InstantCheck): void {
+function warnIfEarly(run: ScriptRunContext, check: InstantCheck): void {
   const { subject, fix, action, reads, fork } = check
   // A wait without a name or options of its own has the run's defaults.
   const { stableForMs } = resolveWait('', {}, run.options)

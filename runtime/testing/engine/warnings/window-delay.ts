@@ -16,8 +16,8 @@ import { hasTrueCondition } from '#runtime/cluster-state/queries/views'
 import type { LoadChange } from '#runtime/faults/observers'
 import type { Reads } from '../coverage/reads.ts'
 import { listTrafficGenerators } from '../coverage/traffic.ts'
-import type { RunContext } from '../run-context.ts'
 import type { Baseline } from '../script/baselines.ts'
+import type { ScriptRunContext } from '../script/script-reads.ts'
 import type { WarningInput } from '../verdict.ts'
 import type { EventuallyCondition } from '../waiting/eventually.ts'
 
@@ -113,7 +113,7 @@ interface RecentWaits {
 
 /** Remembers the state at the time of a call, to compare it with the state when the call is carried out. */
 export class WindowDelay {
-  private readonly run: RunContext
+  private readonly run: ScriptRunContext
   private readonly call: DelayedCall
   private readonly startMs: number
   private readonly baselines: readonly Baseline[]
@@ -123,7 +123,7 @@ export class WindowDelay {
   private readonly workloads = new Map<string, WatchedWorkload>()
   private readonly traffic = new Map<Address, Pick<TrafficContext, 'sent' | 'failed'>>()
 
-  constructor(run: RunContext, call: DelayedCall, { awaited, pending, waits }: RecentWaits) {
+  constructor(run: ScriptRunContext, call: DelayedCall, { awaited, pending, waits }: RecentWaits) {
     const { system } = run.cluster
     this.run = run
     this.call = call
