@@ -14,6 +14,7 @@ import type { ResourceTypes } from '#runtime/cluster-state/queries/resource-type
 import type { AlwaysHandle, ClusterPredicate } from '../engine/evaluation/condition.ts'
 import type { TestRun } from '../engine/run.ts'
 import type { Assert } from '../engine/script/assertions.ts'
+import { resolveQueriedCluster } from '../engine/warnings/early-assertion.ts'
 import { createLinearizable, type ResponseChecks } from '../history/linearizable.ts'
 import { createConformsTo } from '../lifecycle/conforms-to.ts'
 import type { LifecycleOptions } from '../lifecycle/observe.ts'
@@ -152,7 +153,8 @@ export function createScenarioContext(run: TestRun): ScenarioContext {
       const call = (...args: unknown[]): unknown => {
         if (isClosed && METHODS_FORBIDDEN_AFTER_END.includes(name))
           throw new UsageError(`${name}: called after the scenario ended. Remove timers and callbacks.`)
-        return Reflect.apply(Reflect.get(cluster, name), cluster, args)
+        const queried = resolveQueriedCluster(cluster)
+        return Reflect.apply(Reflect.get(queried, name), queried, args)
       }
       const retry = (...args: unknown[]): unknown =>
         cluster.kubectl.runner.retrier.throughEveryOutage(() => call(...args))

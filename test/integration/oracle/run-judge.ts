@@ -595,7 +595,8 @@ export class RunJudge {
 
   /**
    * Whether the last check is a `runUntil` or an `always` that has seen only the instant of the last action, and whose
-   * condition is about to turn false. The shortest reading requires that only in the plainest case.
+   * condition is about to turn false. The shortest reading requires that only in the plainest case. For an `always`, any
+   * change of its value is enough, which the longest reading assumes.
    */
   private isLastConditionEarly(): boolean {
     const { script, stableFor, profile, schedule } = this.testCase
@@ -613,8 +614,10 @@ export class RunJudge {
       if (endIndex < actionIndex || start.atMs < action.atMs || end.atMs - action.atMs >= IN_FLIGHT_MS) return false
       const isFalse = (state: State): boolean => evaluate(step.condition, state) !== true
       const turnsFalseBy = (untilMs: number): boolean => this.findState(end.index, untilMs, isFalse) !== undefined
+      const hasWaited = script.slice(actionIndex, endIndex).some((each) => 'ms' in each && each.ms > 0)
+      const isLikeAssertion = step.type === 'always' && !hasWaited
       if (this.reading.window === 'longest')
-        return hasGeneratedFaults || turnsFalseBy(this.getWindowEnd(end.atMs, stableFor))
+        return hasGeneratedFaults || isLikeAssertion || turnsFalseBy(this.getWindowEnd(end.atMs, stableFor))
       const isPlain = isOnlyCheck && step.condition.query.type === 'nodeReady' && end.atMs === action.atMs
       if (!isPlain || hasGeneratedFaults) return false
       return turnsFalseBy(end.atMs + (stableFor ?? MIN_DEFAULT_WINDOW_MS) - SAMPLING_MS)

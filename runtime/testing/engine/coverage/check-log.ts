@@ -74,15 +74,13 @@ export class CheckLog {
    * @param options.ignoredWaits The number of waits that are known to have taken no time.
    */
   hasWaitedSinceAction({ ignoredWaits }: { readonly ignoredWaits: number }): boolean {
-    const { lastAction } = this
-    if (lastAction === undefined || this.hasTimePassedSinceAction) return true
-    const { now, lastRunEndMs } = this.cluster.clock
-    const { conditions, waits } = this.readState()
-    const declared = conditions.slice(lastAction.conditionCount)
-    // The time that the command itself has taken does not count for an `eventually` that was true at once.
-    const hasAwaitedCondition = declared.some(({ kind, sinceMs }) => kind === 'eventually' && now > sinceMs)
-    const hasUsedWait = waits - ignoredWaits > lastAction.waits && now > lastAction.atMs
-    return hasAwaitedCondition || hasUsedWait || lastRunEndMs > lastAction.atMs
+    return this.lastAction === undefined || this.hasWaitedSince(this.lastAction, ignoredWaits)
+  }
+
+  /** Whether the script has acted at the simulated time `atMs`, and has not waited since, however briefly. */
+  hasOnlyActedSince(atMs: number): boolean {
+    const action = this.actions.find((each) => each.atMs === atMs)
+    return action !== undefined && !this.hasWaitedSince(action, 0)
   }
 
   /** Whether a total of some traffic may have grown past a value that the script has read, as in `succeeded > before`. */
@@ -122,6 +120,12 @@ export class CheckLog {
     return this.actions.find(isDuring) ?? this.trafficStarts.find(isDuring)
   }
 
+  /** Whether nothing has checked the script's last action, and nothing was checked since some traffic started. */
+  isTrafficOnlyCheck(startMs: number): boolean {
+    const marks = [this.lastAction, this.trafficStarts.find(({ atMs }) => atMs === startMs)]
+    return marks.every((mark) => mark !== undefined && !this.hasCheckSince(mark, {}))
+  }
+
   /**
    * Whether any check was made after `mark`, or was still being made then.
    *
@@ -136,6 +140,17 @@ export class CheckLog {
     if (assertions - mark.assertions > (ignored.assertions ?? 0)) return true
     const later = [...mark.active, ...conditions.slice(mark.conditionCount)]
     return later.some((condition) => !ignored.conditions?.includes(condition))
+  }
+
+  private hasWaitedSince(action: CheckMark, ignoredWaits: number): boolean {
+    const { now, lastRunEndMs } = this.cluster.clock
+    if (now - action.atMs >= MAX_INSTANT_MS) return true
+    const { conditions, waits } = this.readState()
+    const declared = conditions.slice(action.conditionCount)
+    // The time that the command itself has taken does not count for an `eventually` that was true at once.
+    const hasAwaitedCondition = declared.some(({ kind, sinceMs }) => kind === 'eventually' && now > sinceMs)
+    const hasUsedWait = waits - ignoredWaits > action.waits && now > action.atMs
+    return hasAwaitedCondition || hasUsedWait || lastRunEndMs > action.atMs
   }
 
   private findStoredReads(): ReadGroup | undefined {

@@ -92,22 +92,22 @@ function describeUnreadResults(
       fix: 'check `failed` too, as in expect(requests.failed).toBe(0).',
     }
   }
-  const reason = read === 'too early' ? 'were read only before any request had finished' : 'were never read'
+  const reason = read === 'too early' ? 'were read too early, when at most one request had finished' : 'were never read'
   return {
-    finding: `${reason}, and ${failures}`,
+    finding: failed === 0 ? reason : `${reason}, and ${failures}`,
     why: 'A failed request does not fail the test by itself.',
     fix: "keep the result of traffic(), and check it after time has passed, or with always('no request fails', () => requests.failed === 0).",
   }
 }
 
-/** Checks that the test has read a traffic's counters. Traffic that was never read and never failed is exempt. */
+/** Checks that the test has read a traffic's counters. Mere load in which no request has failed is exempt. */
 function checkCountersWereRead(
   traffic: TrafficContext,
   address: Address,
   read: CounterRead | undefined,
   checks: CheckLog,
 ): CoverageCheck | undefined {
-  if (read === undefined && traffic.failed === 0) return undefined
+  if (read === undefined && traffic.failed === 0 && !checks.isTrafficOnlyCheck(traffic.input.startMs)) return undefined
   const host = getRequestedHost(traffic.input.request)
   const property = `results of the traffic to ${host}`
   const id = `${property} from ${address}`
@@ -115,7 +115,7 @@ function checkCountersWereRead(
   if (unread === undefined) return { id, problem: undefined }
   const { finding, ...advice } = unread
   const mark = checks.findMarkOfTraffic(traffic.input.startMs)
-  // A check of the latency could have failed. An assertion about results from before the first request could not.
+  // A check of the latency could have failed. An assertion about results that were read too early could not.
   const ignored = { assertions: read === 'too early' ? 1 : 0 }
   const isVoid = read !== 'only latency' && mark !== undefined && !checks.hasCheckSince(mark, ignored)
   const message = `The ${property} ${finding}.`

@@ -23,6 +23,7 @@ import {
   type TrafficCounter,
 } from '#runtime/cluster-state/queries/reads'
 import { type ListFailedRequests, RequestReads } from '#runtime/cluster-state/queries/request-reads'
+import { getClusterObservers } from '#runtime/faults/observers'
 import { listTrafficGenerators } from '../coverage/traffic.ts'
 import type { RunContext } from '../run-context.ts'
 import type { DiagnosticInput } from '../verdict.ts'
@@ -147,8 +148,13 @@ export class ScriptReads implements ObjectReadListener {
   /** Logs a read of a traffic's counter, such as `failed`. If its last request has failed, the Service is logged too. */
   onCounterRead(address: string, counter: TrafficCounter): void {
     this.run.conditions.checks.onScriptRead('traffic')
-    const last = readTrafficContext(this.run.cluster.system, address as Address)?.last
+    const { system } = this.run.cluster
+    const traffic = readTrafficContext(system, address as Address)
+    const last = traffic?.last
     if (last?.failure !== undefined) this.addService(last.ip)
+    // Any later read of the traffic replaces this entry.
+    if (traffic !== undefined && this.hasOnlyRequestBeforeAction(traffic))
+      getClusterObservers(system).counterReads.set(address as Address, 'too early')
     this.add(`${address}/${counter}`, { type: 'counter', address: address as Address, counter })
     this.baselines.onCounterRead(address as Address, counter)
     this.usedUpTraffic.onCounterRead()
@@ -219,6 +225,15 @@ export class ScriptReads implements ObjectReadListener {
     if (reads === undefined) return { details }
     const write = 'read' in last ? findLastWrite(cluster, last.read) : undefined
     return { details, reads: { ...reads, ...this.requestReads.summarize(), ...(write && { write }) } }
+  }
+
+  /**
+   * Whether traffic has only sent its first request, and the script has only acted since. That request finishes during
+   * the few milliseconds of a command, and says nothing about the command's effect.
+   */
+  private hasOnlyRequestBeforeAction({ input, sent, failed }: TrafficContext): boolean {
+    const hasJustBegun = sent === 1 && failed === 0 && input.limit !== 1
+    return hasJustBegun && this.run.conditions.checks.hasOnlyActedSince(input.startMs)
   }
 
   /**

@@ -17,13 +17,13 @@ import { getRequestedHost } from '#machines/container/network/request-names'
 import type { TrafficContext } from '#machines/container/network/traffic'
 import type { ApiObject } from '#protocol/objects'
 import { runReadOnly } from '#runtime/actor-system/engines/reentry'
-import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
+import { withReadListener } from '#runtime/actor-system/handles/reads'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { resolveWait, StatusFreshness } from '#runtime/cluster/waits/waiting'
 import { isBlockFailure } from '#runtime/cluster-state/condition'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
 import { formatField, formatTarget, toShownValue } from '#runtime/cluster-state/queries/read-log'
-import type { ObjectRead, TrafficCounter } from '#runtime/cluster-state/queries/reads'
+import type { ObjectRead, ObjectReadListener, TrafficCounter } from '#runtime/cluster-state/queries/reads'
 import type { CheckMark } from '../coverage/check-log.ts'
 import type { EndedCondition } from '../coverage/names.ts'
 import { withoutConsoleOutput } from '../diagnostics/silence.ts'
@@ -35,6 +35,11 @@ import { StabilityWindow } from '../waiting/stability-window.ts'
 
 const PROPERTY = 'early assertion'
 const WAIT_FIX = 'use eventually(…) to wait for the new value, or always(…) to require that the old value stays.'
+/** A command that takes longer has waited for some effect, as `kubectl delete pod` does. */
+const MAX_COMMAND_MS = 50
+
+/** For a cluster under test, the fork on which one of its conditions is being called. */
+const examinedForks = new WeakMap<Cluster, Cluster>()
 
 /** A scalar or the length of a list that has not changed since the last action. */
 interface UnchangedValue {
@@ -101,15 +106,18 @@ export function watchForEarlyCondition(run: ScriptRunContext): () => void {
     if (action === undefined || reads === undefined || !isFromScript || !mayExamine(run)) return
     if (checks.hasWaitedSinceAction({ ignoredWaits: Number(isWait) })) return
     const fork = cluster.history.forkUnobserved()
+    // An `always` that began earlier could have failed before the action.
+    const mayBeVoid = sinceMs >= (checks.lastAction?.atMs ?? Infinity)
+    // An `always` that was active for no time has checked no more than an assertion, so any change of a value counts.
+    const isLikeAssertion = !isWait && mayBeVoid && cluster.clock.now - sinceMs < MAX_COMMAND_MS
     const check: InstantCheck = {
       subject: isWait ? `${log.title} was true at once, so it` : `${log.title} was stopped at once, so its end`,
       fix: isWait ? WAIT_FIX : 'wait for the effect before you call stop(), for example with eventually(…) or run(…).',
       action,
       reads: reads.map((read) => ({ type: 'value', read })),
       fork,
-      // An `always` that began earlier could have failed before the action.
-      mayBeVoid: sinceMs >= (checks.lastAction?.atMs ?? Infinity),
-      wouldFail: () => isFalse(predicate, fork),
+      mayBeVoid,
+      wouldFail: () => isLikeAssertion || isFalse(predicate, cluster, fork),
     }
     last = { check, mark: checks.createMark() }
   }
@@ -122,12 +130,26 @@ export function watchForEarlyCondition(run: ScriptRunContext): () => void {
 
 const mayExamine = (run: ScriptRunContext): boolean => run.isWarningOn('early-assertion') && canLookAhead(run.cluster)
 
+/**
+ * Returns the cluster that a scenario's helpers query. A condition such as `() => deployment('web').available` ignores
+ * its argument, so the helpers must follow the fork while the condition is called on it.
+ */
+export const resolveQueriedCluster = (cluster: Cluster): Cluster => examinedForks.get(cluster) ?? cluster
+
 /** Calls the user's code, so the test function must have returned. */
-function isFalse(predicate: EndedCondition['predicate'], fork: Cluster): boolean {
+function isFalse(predicate: EndedCondition['predicate'], cluster: Cluster, fork: Cluster): boolean {
+  // A condition may also get a view from `cluster` itself, which no helper can redirect.
+  const listener: ObjectReadListener = {
+    replaceFieldRead: ({ target, field, value }) =>
+      typeof value === 'object' ? value : readAgain(fork, { ...target, field }),
+  }
+  examinedForks.set(cluster, fork)
   try {
-    return withoutReportingReads(() => runReadOnly(() => predicate(fork))) !== true
+    return withReadListener(listener, () => runReadOnly(() => predicate(fork))) !== true
   } catch (error) {
     return isBlockFailure(error)
+  } finally {
+    examinedForks.delete(cluster)
   }
 }
 

@@ -283,7 +283,6 @@ describe('early-assertion for a condition', () => {
 
   test.each<[string, (s: ScenarioContext) => unknown]>([
     ['a runUntil stays true although its value changes', (s) => [scale(s, 3), s.runUntil(hasTwoPods)]],
-    ['an always stays true although its value changes', (s) => stopAfter(s, () => scale(s, 3))],
     [
       'a runUntil reads what the command has written',
       (s) => [scale(s, 1), s.runUntil((c) => c.deployment('web').desiredReplicas === 1)],
