@@ -9,7 +9,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import { getEvaluation, reportRead } from '#runtime/actor-system/handles/reads'
+import { getEvaluation, isEvaluatingCondition, reportRead } from '#runtime/actor-system/handles/reads'
 import type { ReadableCluster } from './object-reader.ts'
 import { toWatchedResult } from './reads.ts'
 
@@ -255,8 +255,11 @@ export function requireUnchangedPart<T>(
 function createChangedFieldError(query: string, field: string, earlier: unknown, present: unknown): UsageError {
   let change = 'has changed'
   if (typeof present !== 'object') change += ` from ${String(earlier)} to ${String(present)}`
+  // A condition that reads only a copy is a constant, so the copy is no cure there.
+  const advice = isEvaluatingCondition()
+    ? `Query inside the condition: ${query}.${field}. Copy the field beforehand only to compare that query with the earlier value.`
+    : `For the present value, query again: ${query}.${field}. For the earlier value, copy it at that time: const { ${field} } = ${query}`
   return new UsageError(
-    `"${field}" ${change} since you queried it, and the result of a query does not update. For the present value, query again: ${query}.${field}. ` +
-      `For the earlier value, copy it at that time: const { ${field} } = ${query}`,
+    `"${field}" ${change} since you queried it, and the result of a query does not update. ${advice}`,
   )
 }

@@ -46,9 +46,9 @@ export const WARNINGS = {
     group: 'Conditions',
     meaning:
       'A condition read an actor, such as a kubelet, that was not running. A stopped actor matches no state, so a condition such as "the actor is not in the state `failed`" is true for that reason alone.',
-    cure: 'Look the actor up inside the condition with `c.actor(…)`, so that you get the new actor after a restart. If its host is off, power the host on first. If the actor may rightly be stopped, check the `status` of its snapshot.',
+    cure: 'If the actor is meant to stop, first call `stop()` on the result of `always()`. If another actor replaces it, query that actor inside the condition. If its host is off, power the host on first. If the actor may rightly be stopped, check the `status` of its snapshot.',
     voidIf:
-      'the actor was not running from a command or fault on, and the test has no other check after that command or fault',
+      'the actor was not running from a command or fault on, and the test has no other check after that command or fault. An `always` condition that saw the actor run while time passed gets only the warning',
     subject: CONDITION,
   },
   'unseen-state': {
@@ -98,7 +98,7 @@ export const WARNINGS = {
     meaning:
       'An `always` condition, a `runUntil` or an assertion read a status that nothing was updating, because your test had stopped a controller or the control plane. A Deployment then keeps its last status, and can look available although its pods are gone or their node is off. While the API server or etcd is down, a pod also keeps its `restarts` and `phase`, although its containers crash. You also get this warning if an `always` condition is still active when the test ends with the control plane down.',
     voidIf:
-      "the value that the check read was wrong. A test may show that a pod's status is frozen and then catches up, so a value that the kubelet could not write gets only the warning if the control plane is back at the end",
+      "the value that the check read was wrong. For an assertion, that value must be the last one that the test read, because an earlier one may only have been printed. A test may show that a pod's status is frozen and then catches up, so a value that the kubelet could not write, such as `restarts`, gets only the warning if the control plane is back at the end. That exception does not cover a pod that was `ready` without a running container",
     cure: "End the fault before the check, or check the requests from `traffic()` in place of a status. To test that a status is frozen, read the workload's `pods` in the same check.",
     subject: CONDITION,
   },
@@ -151,7 +151,7 @@ export const WARNINGS = {
       'An `always` condition that reads `requests.last(…)` is skipped while there are no recent requests. There were none from one of your commands or faults until the condition ended, so the condition did not check the effect of that change. You also get this warning if traffic had used up its `requests` before your first command or fault since its start, and the later checks read only its counters.',
     cure: 'Keep the traffic running. Or end the condition before that change, by calling `stop()` on the result of `always()`.',
     voidIf:
-      'the condition was skipped, or the traffic that was used up can have measured nothing else. It can have if a request failed, or if it followed a fault or an unchecked command',
+      'the condition was skipped, or the traffic was used up. Used-up traffic gets only the warning if an `always` condition watched its requests, if one of them failed, if the traffic started after a fault or an unchecked command, if a random fault fired, or if the test has a subscriber, controller or other callback',
     subject: 'the name of the condition or, for traffic that was used up, the host of the URL',
   },
   'timing-gap': {

@@ -21,14 +21,11 @@ import { getArguments, getPodSpec, listContainers, selectsPod } from '#runtime/c
 import { declaresPort } from '#runtime/cluster-state/queries/ports'
 import type { ResourceTypes } from '#runtime/cluster-state/queries/resource-types'
 import { isReady } from '#runtime/cluster-state/queries/views'
-import {
-  countReplicas,
-  getContainerStatuses,
-  getController,
-  type Workload,
-} from '#runtime/cluster-state/queries/workloads'
+import { countReplicas, getController, type Workload } from '#runtime/cluster-state/queries/workloads'
 import { isScaleTarget } from '#runtime/cluster-state/references/autoscalers'
 import { getNodesFromClusterDump } from '#runtime/cluster-state/topology/dump'
+
+export { countRestarts } from '#runtime/cluster-state/queries/pod-view'
 
 /** The part of a cluster that can be read without changing it. */
 export type ClusterView = Pick<
@@ -64,8 +61,6 @@ export const isLongRunning = (workload: Workload): boolean =>
   workload.object.kind !== 'Job' && workload.pods.some(isReady)
 export const supportsRollouts = ({ object }: Workload): boolean =>
   ['Deployment', 'StatefulSet', 'DaemonSet'].includes(object.kind)
-export const countRestarts = (pod: Pod): number =>
-  getContainerStatuses(pod).reduce((sum, { restartCount }) => sum + restartCount, 0)
 
 /** Whether the pod's node is powered on. The API shows a pod on a dead node as Ready until the loss is detected. */
 export const isOnLiveNode = ({ system }: ClusterView, { spec: { nodeName = '' } }: Pod): boolean =>

@@ -315,9 +315,11 @@ export class Reads extends ReadLog {
     const { system } = this.cluster
     const host = getAddressHost(address)
     const isHostOff = system.hosts.includes(host) && !system.isUp(host)
-    let remedy = 'wait for the state that should follow'
-    if (isInvariant) remedy = 'look the actor up inside the condition, with c.actor(…)'
-    if (isHostOff) remedy = `keep ${host} on, or call faults.powerOn('${host}') and ${remedy}`
+    let remedy = isInvariant
+      ? 'if the actor is meant to stop, first call stop() on the result of always(). If another actor replaces it, query that actor inside the condition'
+      : 'wait for the state that should follow'
+    if (isHostOff)
+      remedy = `keep ${host} on, or call faults.powerOn('${host}')${isInvariant ? '. Or,' : ' and'} ${remedy}`
     const cause = isHostOff ? `, and its host ${host} is powered off` : ''
     return this.createWarning(
       'stopped-actor',
@@ -424,7 +426,8 @@ export class Reads extends ReadLog {
     const isStillTrue = this.repeatEvaluation({
       replaceFieldRead,
       replaceField: (object, field, value) => correct(fields.findInView(object, field, value), value),
-      replaceData: (data, actorId) => (actorId === undefined ? fields.intercept(data as ApiObject, correct) : data),
+      replaceData: (data, actorId) =>
+        actorId === undefined ? fields.intercept(data as ApiObject, correct, { addsMissingFields: true }) : data,
     })
     // A condition that takes time cannot be repeated, so any stale field counts that it has read from a view.
     if (isStillTrue === undefined) for (const read of this.fields) replaceFieldRead(read)

@@ -116,8 +116,17 @@ export class StaleFields {
     return object && this.findInView(object, field, value)
   }
 
-  /** Returns an API object, or a copy of it whose stale fields give the result of `read`. */
-  intercept(object: ApiObject, read: (stale: StaleField, stored: unknown) => unknown): ApiObject {
+  /**
+   * Returns an API object, or a copy of it whose stale fields give the result of `read`.
+   *
+   * @param options.addsMissingFields Whether the copy also gets the fields that only the actual status has. The `in`
+   *   operator shows them, so a copy for the test's script must not have them.
+   */
+  intercept(
+    object: ApiObject,
+    read: (stale: StaleField, stored: unknown) => unknown,
+    { addsMissingFields }: { readonly addsMissingFields: boolean },
+  ): ApiObject {
     const fields = this.list(object)
     if (fields.size === 0) return object
     const copy = { ...object }
@@ -126,6 +135,7 @@ export class StaleFields {
       const field = path.pop() as string
       const holder = copyAlongPath(copy, object, path)
       if (holder === undefined) continue
+      if (!addsMissingFields && !(field in holder)) continue
       const stored = Reflect.get(holder, field)
       Object.defineProperty(holder, field, { get: () => read(stale, stored), enumerable: field in holder })
     }

@@ -16,8 +16,8 @@ import { readTrafficContext } from '#runtime/cluster/traffic/traffic'
 import { getClusterObservers } from '#runtime/faults/observers'
 import { listScheduledFaults } from '#runtime/faults/schedule'
 import { hasCallbacks } from '../coverage/callbacks.ts'
-import type { Reads } from '../coverage/reads.ts'
 import { listTrafficGenerators } from '../coverage/traffic.ts'
+import type { Condition } from '../evaluation/condition.ts'
 import type { RunContext } from '../run-context.ts'
 import type { AssertionMark, AssertionMarks } from './assertion-marks.ts'
 
@@ -45,7 +45,7 @@ export class UsedUpTraffic {
   }
 
   /** Warns if the test's only traffic was over at the first action since its start, and nothing else checks that action. */
-  finish(conditions: readonly Reads[]): void {
+  finish(conditions: readonly Condition[]): void {
     const { run } = this
     const { system } = run.cluster
     const { checks } = run.conditions
@@ -58,11 +58,13 @@ export class UsedUpTraffic {
       ({ atMs, mark }) => atMs > action.atMs && this.marks.isAssertedAtOnce(mark),
     )
     const invariants = conditions.filter((each) => each.kind === 'always' && each.readsOnlyTraffic(address))
-    const isReadAfterAction = asserted.length > 0 || invariants.some((each) => action.active.includes(each))
+    const activeInvariants = invariants.filter((each) => action.active.includes(each))
+    const isReadAfterAction = asserted.length > 0 || activeInvariants.length > 0
     if (!isReadAfterAction || checks.hasCheckSince(action, { conditions: invariants, assertions: asserted.length }))
       return
     const host = getRequestedHost(traffic.input.request)
     const mayMeasureOtherChange = this.followsChange || traffic.failed > 0 || run.generatedFaults.fired.length > 0
+    const wasWatched = activeInvariants.some(({ sinceMs }) => !wasUsedUp(traffic, sinceMs))
     run.warn({
       id: `no-data:${host}`,
       kind: 'coverage',
@@ -71,7 +73,7 @@ export class UsedUpTraffic {
       why: 'The checks after that change read only the counters of this traffic, so the change could not have failed them.',
       fix: 'remove the option `requests`, or start the traffic just before the change.',
       // An assertion may also read a variable that a callback sets.
-      isVoid: !mayMeasureOtherChange && !run.names.clusters.some(hasCallbacks),
+      isVoid: !wasWatched && !mayMeasureOtherChange && !run.names.clusters.some(hasCallbacks),
     })
   }
 

@@ -1,6 +1,7 @@
 /**
  * Warns of conditions that may have been true only because an actor was not running, as "never in the state `failed`"
- * is. Such a condition is void if it never saw the actor run after an action, and nothing else checks that action.
+ * is. Such a condition is void if no time passed while it saw the actor run, and nothing else checks the action since
+ * which the actor has not run.
  */
 
 import type { CheckLog, CheckMark } from '../coverage/check-log.ts'
@@ -12,9 +13,10 @@ import type { EventuallyCondition } from '../waiting/eventually.ts'
 export class StoppedActors {
   private readonly run: RunContext
   private readonly checks: CheckLog
-  /** The conditions that read a stopped actor, each with the action since which it has, or undefined if it began later. */
+  /** The conditions that read a stopped actor, each with the action since which it has, or undefined if it is not void. */
   private readonly blindSince = new Map<Condition, CheckMark | undefined>()
-  private readonly evaluated = new Set<Condition>()
+  /** When each `always` was first evaluated without reading a stopped actor. */
+  private readonly liveSinceMs = new Map<Condition, number>()
   private readonly heldWarnings = new Map<Condition, WarningInput>()
 
   constructor(run: RunContext, checks: CheckLog) {
@@ -24,14 +26,17 @@ export class StoppedActors {
 
   /** Is called after each evaluation of an `always`. */
   onEvaluated(condition: Condition): void {
-    const { checks, blindSince, evaluated } = this
-    if (condition.blindSpots.stoppedActor === undefined) blindSince.delete(condition)
-    else if (!blindSince.has(condition)) {
-      // A condition could have failed while the actor was winding down, as the worker of a deleted pod does.
-      const couldHaveFailed = evaluated.has(condition) && checks.hasTimePassedSinceAction
+    const { checks, blindSince, liveSinceMs } = this
+    if (condition.blindSpots.stoppedActor === undefined) {
+      blindSince.delete(condition)
+      if (!liveSinceMs.has(condition)) liveSinceMs.set(condition, this.run.cluster.system.now)
+    } else if (!blindSince.has(condition)) {
+      // The milliseconds that the action itself takes do not count. A longer time does: the worker of a deleted pod can
+      // still fail while it winds down.
+      const liveUntilMs = checks.hasTimePassedSinceAction ? Infinity : (checks.lastAction as CheckMark).atMs
+      const couldHaveFailed = (liveSinceMs.get(condition) ?? Infinity) < liveUntilMs
       blindSince.set(condition, couldHaveFailed ? undefined : checks.lastAction)
     }
-    evaluated.add(condition)
   }
 
   /** Is called when an `eventually` has stayed true, which is before the script's next action. */

@@ -41,6 +41,12 @@ describe('a field that has changed since its view was made', () => {
     expect([availableReplicas, cluster.deployment('web').availableReplicas]).toEqual([1, 0])
   })
 
+  test('tells a condition to make its own query', () => {
+    expect(() => cluster.runUntil(() => web.availableReplicas === 1)).toThrow(
+      "does not update. Query inside the condition: cluster.deployment('web').availableReplicas. Copy the field beforehand only",
+    )
+  })
+
   test.each<[string, () => unknown]>([
     ["cluster.deployment('web').pods", () => web.pods],
     [`cluster.pod('${podName}').ready`, () => pod.ready],

@@ -64,6 +64,22 @@ test('a wrong status that is read, but not asserted on at that time, is only a w
   expect(assertAfter([loseControlPlane, loseNode, print], () => true)).toEqual(['warning: stale-status'])
 })
 
+test.each([
+  ['1s', VOID],
+  ['20s', []],
+] as const)(
+  '%s after a crash without etcd, `ready` is wrong only until the container runs again',
+  (duration, expected) => {
+    const findings = find((t) => {
+      t.faults.stop('etcd')
+      t.faults.crash('deployment/web')
+      t.run(duration)
+      t.assert(t.deployment('web').pods.every(({ ready }) => ready))
+    })
+    expect(findings).toEqual(expected)
+  },
+)
+
 test('the pods of the cluster itself count as running', () => {
   const cluster = createCluster({ nodes: 1, systemPods: true })
   cluster.run('30s')

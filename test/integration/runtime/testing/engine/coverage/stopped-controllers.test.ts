@@ -191,12 +191,13 @@ test('a runUntil is void if it ends only because of a stale status', () => {
   expect(waiting((c) => c.deployment('web').replicas < 2, remove('web'))).toBe('')
 })
 
-test.each<[string, Check]>([
-  ['before', (c) => c.statefulSet('db').pods.length === 1 && isAvailable(c)],
-  ['after', (c) => isAvailable(c) && c.statefulSet('db').pods.length === 1],
-])('the pods of another workload, read %s a stale status, do not excuse it', (_, check) => {
+test.each<[string, string, Check]>([
+  ['before', 'INCONCLUSIVE', (c) => c.statefulSet('db').pods.length === 1 && isAvailable(c)],
+  // The status may only have been printed.
+  ['after', 'WARN', (c) => isAvailable(c) && c.statefulSet('db').pods.length === 1],
+])('the pods of another workload, read %s a stale status, do not excuse it', (_, level, check) => {
   expect(report('replicaset-controller', remove('web'), (t) => t.assert(check(t.cluster)))).toContain(
-    'INCONCLUSIVE  An assertion read a status',
+    `${level}  An assertion read a status`,
   )
   expect(report('replicaset-controller', remove('web'), (t) => t.eventually('x', check))).toContain('status is stale')
 })

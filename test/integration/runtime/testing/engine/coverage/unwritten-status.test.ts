@@ -88,3 +88,49 @@ test('the report gives both values', () => {
   const report = formatDiagnostics(runOnFork(base, asserts(hasNoRestarts)))
   expect(report).toContain('`restarts` of Pod/default/again is 0, but would be 1')
 })
+
+test('the script sees no field that the stored status lacks', () => {
+  let keys: unknown
+  runOnFork(base, (t) => {
+    crashUnseen(t)
+    const status = t.get('pod', 'once')?.status ?? {}
+    const state = status.containerStatuses?.[0]?.state ?? {}
+    keys = [Reflect.ownKeys(state), 'terminated' in state, 'statusText' in status]
+  })
+  expect(keys).toEqual([['running'], false, false])
+})
+
+test('an always that trusts the absence of a field is void', () => {
+  const isAlive: Check = (c) => c.get('pod', 'once')?.status?.containerStatuses?.[0]?.state?.terminated === undefined
+  expect(find(watches(isAlive))).toEqual(['inconclusive: stale-status'])
+})
+
+const print = (pods: readonly { readonly restarts: number }[]) => pods.map(({ restarts }) => restarts)
+
+test.each<[string, Check]>([
+  ['a node', (c) => print(c.pods()) && c.node('node-1').ready],
+  ['another field', (c) => print(c.pods()) && c.pod('steady').nodeName === 'node-1'],
+  ['another pod', (c) => print([c.pod('again')]) && c.pod('steady').restarts === 0],
+  [
+    'a right item of the same list',
+    (c) => {
+      const pods = c.pods()
+      print(pods)
+      return pods.find(({ name }) => name === 'once')?.restarts === 0
+    },
+  ],
+])('a wrong value that may only have been printed before an assertion on %s gets a warning', (_, check) => {
+  expect(find(asserts(check))).toEqual(['warning: stale-status'])
+})
+
+test('a wrong value that is printed before an assertion on traffic gets a warning', () => {
+  const findings = find((t) => {
+    t.kubectl('expose pod steady --port=80')
+    t.run('2s')
+    const requests = t.traffic('http://steady', { perSecond: 1 })
+    crashUnseen(t)
+    print(t.pods())
+    t.assert.equal(requests.failed, 0)
+  })
+  expect(findings).toEqual(['warning: stale-status'])
+})

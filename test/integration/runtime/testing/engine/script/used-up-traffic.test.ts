@@ -108,3 +108,14 @@ test.each<[string, Steps]>([
 ])('traffic that measures %s gets only a warning', (_, steps) => {
   expect(listFindings(runOnFork(base, steps))).toEqual(['warning: no-data'])
 })
+
+test.each(['0s', '1s'] as const)('an always that has watched the traffic from %s on gets only a warning', (delay) => {
+  const verdict = runOnFork(base, (t) => {
+    const traffic = t.traffic('http://web', { perSecond: 2, requests: 4 })
+    t.run(delay)
+    t.always('x', () => traffic.failed === 0)
+    t.run('4s')
+    t.kubectl('delete service web')
+  })
+  expect(listFindings(verdict)).toEqual(['warning: no-data'])
+})
