@@ -198,7 +198,7 @@ test.each([
   for (const data of [` ${'{a: '.repeat(depth)}1${'}'.repeat(depth)}`, `\n a:\n  ${'- '.repeat(depth - 1)}1\n b: 1`])
     expect(
       await runCliCommand(runCommand(), write('deep.yaml', head + data), '--nodes=0', '--stable-for=1s'),
-    ).toMatchObject({ code, err: code === 0 ? '' : expect.stringContaining('more than 256 levels') })
+    ).toMatchObject({ code, err: code === 0 ? '' : expect.stringContaining('levels of nesting, which is 256') })
 })
 
 test('a workload that nothing runs makes the run inconclusive, unless it waits for another by name', async () => {

@@ -16,13 +16,13 @@ describe.each(['kubectl', 'config', 'strings'] as const)('the dialect %s', (dial
     ['lists of aliases', `a0: &a0 x\n${times(40, (i) => `a${i + 1}: &a${i + 1} [*a${i}, *a${i}]\n`)}`, 'too much'],
     ['merges', `a0: &a0 {a: 1}\n${times(40, (i) => `a${i + 1}: &a${i + 1} {<<: [*a${i}, *a${i}]}\n`)}`, 'too much'],
     ['a long text that is repeated', `a: &a ${'x'.repeat(2 ** 16)}\nb: [${'*a,'.repeat(481)}]`, 'which is 30 MiB'],
-    ['brackets that never close', '['.repeat(1e6), 'more than 256 levels'],
-    ['dashes', '- '.repeat(1e5), 'more than 256 levels'],
-    ['one level too many', nest(257), 'more than 256 levels'],
+    ['brackets that never close', '['.repeat(1e6), 'levels of nesting, which is 256'],
+    ['dashes', '- '.repeat(1e5), 'levels of nesting, which is 256'],
+    ['one level too many', nest(257), 'levels of nesting, which is 256'],
     [
       'one level too many through an alias',
       `- &a ${nest(200)}\n- &b [*a]\n- ${nest(55, '*b')}`,
-      'more than 256 levels',
+      'levels of nesting, which is 256',
     ],
     ['UTF-16 without a byte order mark', 'a\0:\0 \0b\0', 'save it as UTF-8'],
   ])('refuses %s', (_, text, message) => {
