@@ -31,14 +31,14 @@ jobs:
           - integration --shard=2/3
           - integration --shard=3/3
           - node-22
-          - node-26
+          - node-24
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
           cache-dependency-path: |
             package-lock.json
@@ -63,8 +63,9 @@ jobs:
         include:
           - { os: ubuntu-24.04, node: 22 }
           - { os: ubuntu-24.04, node: 24 }
-          - { os: macos-latest, node: 24 }
-          - { os: windows-latest, node: 24 }
+          - { os: ubuntu-24.04, node: 26 }
+          - { os: macos-latest, node: 26 }
+          - { os: windows-latest, node: 26 }
     steps:
       - uses: actions/checkout@v5
         with:

@@ -9,7 +9,7 @@ import { expectCommittedCount } from './step-baseline.ts'
 const BYTES_FILE = new URL('allocations.json', import.meta.url)
 const TOLERANCE = 1.07
 /** Each version of V8 allocates differently, so the figures are those of the version that `.ci/run` uses. */
-const MEASURED_NODE_VERSION = 'v24.'
+const MEASURED_NODE_VERSION = 'v26.'
 
 test.runIf(process.version.startsWith(MEASURED_NODE_VERSION))('a step allocates the committed number of bytes', () => {
   const args = ['--import', './test/support/strip-types.js', 'test/bench/allocations.ts']

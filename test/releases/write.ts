@@ -1,5 +1,5 @@
 /**
- * Has a release write the files that users keep, and stores them for `stored-files.test.ts`. It needs Node.js 24 and
+ * Has a release write the files that users keep, and stores them for `stored-files.test.ts`. It needs Node.js 26 and
  * kubectl.
  *
  * Usage: node test/releases/write.ts BUILT_CHECKOUT NAME
