@@ -88,7 +88,7 @@ interface TarEntry {
 
 function listTarEntries(file: string, tar: Buffer): TarEntry[] {
   const entries: TarEntry[] = []
-  for (let offset = 0; offset + TAR_BLOCK_BYTES <= tar.length; ) {
+  for (let offset = 0; offset + TAR_BLOCK_BYTES <= tar.length;) {
     const sizeField = tar.toString('latin1', offset + 124, offset + 136).replaceAll('\0', '')
     const size = Number(`0o0${sizeField.trim()}`)
     if (Number.isNaN(size)) throw new Error('invalid tar header')

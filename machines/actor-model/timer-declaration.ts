@@ -53,5 +53,4 @@ export interface PeriodicTimes<Time = number> extends Omit<PeriodicOptions, 'rou
 
 /** The class of a timer that is not ordinary. */
 export type TimerDeclaration<Time = number> =
-  | ({ readonly class: 'periodic' } & PeriodicTimes<Time>)
-  | { readonly class: 'housekeeping' }
+  ({ readonly class: 'periodic' } & PeriodicTimes<Time>) | { readonly class: 'housekeeping' }

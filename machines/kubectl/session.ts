@@ -32,12 +32,7 @@ export type Step =
   | { readonly do: 'watch'; readonly request: ApiRequest }
   | { readonly do: 'sleep'; readonly ms: number }
 export type Reply =
-  | ApiResponse
-  | ApiDiscoverResponse
-  | KubectlFinished
-  | WatchEvents
-  | WatchFailed
-  | { readonly type: 'slept' }
+  ApiResponse | ApiDiscoverResponse | KubectlFinished | WatchEvents | WatchFailed | { readonly type: 'slept' }
 export type Steps<Result = void> = Generator<Step, Result, Reply>
 export type Request = Omit<ApiRequest, 'type' | 'user'>
 

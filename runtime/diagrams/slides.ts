@@ -55,7 +55,7 @@ function* paginate<Part, Page extends SlideContent>({
     let count = rest.length
     if (!fitsOnSlide(page) && count > 1) {
       let capacity = 1
-      for (let tooMany = count; tooMany - capacity > 1; ) {
+      for (let tooMany = count; tooMany - capacity > 1;) {
         const middle = (capacity + tooMany) >> 1
         if (fitsOnSlide(yield rest.slice(0, middle))) capacity = middle
         else tooMany = middle

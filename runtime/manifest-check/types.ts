@@ -7,7 +7,7 @@ import type { Coverage, RunResult, Verdict } from '#runtime/testing/engine/verdi
 import type { ExperimentJob, HarmKind, Measurement, SuggestedPatch, TimeSeries } from './observation/types.ts'
 import type { FindingCause } from './rules/index.ts'
 
-export type { ExperimentJob, HarmKind, Measurement, SuggestedPatch, TimeSeries }
+export type { ExperimentJob, Measurement, SuggestedPatch, TimeSeries }
 
 /** One problem that one run of a `checkManifests` experiment has found. */
 export interface Violation {

@@ -45,7 +45,7 @@ export class CausalTrace {
   /** Returns the records from the oldest retained cause up to and including `record`. */
   causalChain(record: TraceRecord): TraceRecord[] {
     const chain = [record]
-    for (let n = record.cause; n > 0; ) {
+    for (let n = record.cause; n > 0;) {
       const cause = this.at(n)
       if (cause === undefined) break
       chain.unshift(cause)

@@ -7,8 +7,7 @@ type Parts<Larger extends string, Smaller extends string> = Larger | Smaller | `
 
 /** A span of simulated time: milliseconds, or text such as `'500ms'`, `'1h30m'` or `'30d'`. A day is 24 hours. */
 export type Duration =
-  | number
-  | Parts<Amount<'d'>, Parts<Amount<'h'>, Parts<Amount<'m'>, Parts<Amount<'s'>, Amount<'ms'>>>>>
+  number | Parts<Amount<'d'>, Parts<Amount<'h'>, Parts<Amount<'m'>, Parts<Amount<'s'>, Amount<'ms'>>>>>
 
 /** A duration with its unit, for options in which a number could be taken for either seconds or milliseconds. */
 export type DurationText = Exclude<Duration, number>

@@ -58,12 +58,7 @@ interface DiskCallDue {
   readonly call: CallId<CloudResponse | CloudErrorResponse>
 }
 type Events =
-  | DiskRequest
-  | DiskCallDue
-  | CloudInstanceChangedEvent
-  | StorageConnectRequest
-  | StorageWrite
-  | StreamClosedEvent
+  DiskRequest | DiskCallDue | CloudInstanceChangedEvent | StorageConnectRequest | StorageWrite | StreamClosedEvent
 const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, StorageSystemProtocol>()
 
 const EMPTY_VOLUME: Volume = { files: SortedMap.of(), revision: 0, fencedNodes: [] }

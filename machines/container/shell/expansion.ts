@@ -227,7 +227,7 @@ export class ShellWordExpander {
     const replacement = joinSegments(segments)
     consumeShellStepBudgetForText(this.run, characters.length * WORD_PART_COST)
     let result = ''
-    for (let at = 0; at <= characters.length; ) {
+    for (let at = 0; at <= characters.length;) {
       const end = findGlobEnds(this.run, tokens, characters, at).at(-1) ?? -1
       if (characters.length === 0 && tokens.length > 0 && end === 0) return replacement
       let isMatch = end > at

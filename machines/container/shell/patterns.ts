@@ -50,7 +50,7 @@ function rejectAmbiguousTokens(tokens: readonly string[], syntax: ShellPatternSy
 /** Splits into single characters, escapes, and bracket expressions; the last are already in RE2 syntax. */
 function tokenize(pattern: string): readonly string[] {
   const tokens: string[] = []
-  for (let at = 0; at < pattern.length; ) {
+  for (let at = 0; at < pattern.length;) {
     const bracket = pattern[at] === '[' ? readBracket(pattern, at) : undefined
     const end = bracket?.end ?? at + (pattern[at] === '\\' ? 2 : 1)
     tokens.push(bracket?.source ?? pattern.slice(at, end))
@@ -65,7 +65,7 @@ function readBracket(pattern: string, start: number): { source: string; end: num
   const first = start + (isNegated ? 2 : 1)
   if (!pattern.includes(']', first)) return undefined
   let source = isNegated ? '[^' : '['
-  for (let at = first; at < pattern.length; ) {
+  for (let at = first; at < pattern.length;) {
     const char = pattern[at] as string
     if (char === ']' && at > first) return { source: `${source}]`, end: at + 1 }
     const named = /^\[:[a-z]{1,6}:\]/.exec(pattern.slice(at))?.[0]

@@ -41,8 +41,7 @@ export interface IpAllocationFailure<T> {
   readonly allocations: T
 }
 export type IpAllocationResult =
-  | { readonly ips: readonly AllocatedIp[]; readonly allocations: IpAllocations }
-  | IpAllocationFailure<IpAllocations>
+  { readonly ips: readonly AllocatedIp[]; readonly allocations: IpAllocations } | IpAllocationFailure<IpAllocations>
 
 /**
  * CNI ADD: allocates one IP from each range set, using a requested IP if the set contains it. Any failure releases all

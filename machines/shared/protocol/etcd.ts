@@ -141,12 +141,7 @@ export interface LeaseLeasesReply {
 }
 
 export type EtcdReply =
-  | TxnOperationReply
-  | LeaseReply
-  | LeaseTimeToLiveReply
-  | LeaseLeasesReply
-  | EtcdAdminReply
-  | Record<string, never>
+  TxnOperationReply | LeaseReply | LeaseTimeToLiveReply | LeaseLeasesReply | EtcdAdminReply | Record<string, never>
 /** A successful etcd response: the store's revision and the reply type that matches the request. */
 export interface EtcdResponse {
   readonly type: 'etcd.response'

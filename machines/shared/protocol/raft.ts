@@ -39,10 +39,7 @@ export interface ResolvedMemberAddRequest extends MemberAddRequest {
 }
 /** A change to a single member, which guarantees that the old and new majorities overlap. */
 export type MembershipChange =
-  | ResolvedMemberAddRequest
-  | MemberRemoveRequest
-  | MemberUpdateRequest
-  | MemberPromoteRequest
+  ResolvedMemberAddRequest | MemberRemoveRequest | MemberUpdateRequest | MemberPromoteRequest
 
 /** A request that is replicated through the raft log. */
 export type RaftWriteRequest =

@@ -8,13 +8,7 @@ import type { Workload } from '../queries/workloads.ts'
 
 /** `Detail` adds to the blocker before it, such as an Event or a taint. */
 export type BlockerReason =
-  | 'Detail'
-  | 'DependencyCycle'
-  | 'Terminating'
-  | 'NotReady'
-  | PodReason
-  | WorkloadReason
-  | ServiceReason
+  'Detail' | 'DependencyCycle' | 'Terminating' | 'NotReady' | PodReason | WorkloadReason | ServiceReason
 type PodReason =
   | 'SchedulingGated'
   | 'ResourceClaimMissing'

@@ -23,9 +23,7 @@ import { createCommandError, toResult } from './kubectl-result.ts'
  * standard input, as for `apply -f -`, write `{ command, stdin }`.
  */
 export type RunKubectlInput =
-  | string
-  | readonly string[]
-  | { readonly command: string | readonly string[]; readonly stdin?: Manifests }
+  string | readonly string[] | { readonly command: string | readonly string[]; readonly stdin?: Manifests }
 
 type CommandSnapshot = Snapshot<string> & { readonly command: KubectlCommandLine }
 

@@ -38,7 +38,7 @@ export function listTemplateChanges(
   const template = edit && getTemplate(snapshot.readVersions(edit).after)
   const earlier: Change[] = []
   const untried = new Set<Change>()
-  for (let later = edit; later !== undefined; ) {
+  for (let later = edit; later !== undefined;) {
     const change = findPrevious(deployment ?? controller, later)
     if (change === undefined) break
     const isUntried = change.topic !== 'create' && later.atMs - change.atMs < timeToFailureMs

@@ -178,8 +178,7 @@ interface FactFields {
 }
 
 export type Fact =
-  | StuckWorkload
-  | { [Type in keyof FactFields]: { readonly type: Type } & FactFields[Type] }[keyof FactFields]
+  StuckWorkload | { [Type in keyof FactFields]: { readonly type: Type } & FactFields[Type] }[keyof FactFields]
 export type FactOf<Type extends Fact['type']> = Extract<Fact, { readonly type: Type }>
 
 export const listFacts = <Type extends Fact['type']>({ facts }: { readonly facts: readonly Fact[] }, type: Type) =>

@@ -48,8 +48,7 @@ import { followWrittenEvent, type SampleSource } from './written-events.ts'
 
 /** An event of the machine, or one that XState sends for a timer or an invoked actor. */
 export type SampleEvent<M extends AnyStateMachine> =
-  | EventFromLogic<M>
-  | (ModelEvent & { readonly type: `xstate.${string}` })
+  EventFromLogic<M> | (ModelEvent & { readonly type: `xstate.${string}` })
 
 /**
  * The options of `createMachineModel`: the events to try, and limits on the model's size. For a built-in machine, or if

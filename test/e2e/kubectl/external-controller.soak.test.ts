@@ -56,7 +56,7 @@ function loadKubeConfig({ folder }: KubectlSession): KubeConfig {
 }
 
 function blockEventLoop(ms: number): void {
-  for (const until = performance.now() + ms; performance.now() < until; );
+  for (const until = performance.now() + ms; performance.now() < until;);
 }
 
 test('the log is identical when the controller or the cluster is slow', async () => {

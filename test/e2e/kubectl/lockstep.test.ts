@@ -82,7 +82,7 @@ async function runController(
 }
 
 function blockEventLoop(ms: number): void {
-  for (const until = performance.now() + ms; performance.now() < until; );
+  for (const until = performance.now() + ms; performance.now() < until;);
 }
 
 test('the objects and their timestamps are identical when either side is slow', async () => {

@@ -81,10 +81,7 @@ export type Rule = (typeof RULES)[number] | VoidRule
 
 /** The ways in which a check of a case can be void. Generated cases seldom have one, so each has a fixed case. */
 export type VoidRule =
-  | 'a fault never fires'
-  | 'the last assertion is early'
-  | 'the last condition is early'
-  | 'an always has lost its data'
+  'a fault never fires' | 'the last assertion is early' | 'the last condition is early' | 'an always has lost its data'
 
 /** One way to read the tolerances. */
 interface Reading {
@@ -128,8 +125,7 @@ export interface JudgedRun {
 
 /** Fixed faults, or a function that generates those of an action. Their starts are in milliseconds. */
 export type GeneratedFaults =
-  | readonly Fault[]
-  | ((action: number, fromMs: number, originMs: number) => readonly Fault[])
+  readonly Fault[] | ((action: number, fromMs: number, originMs: number) => readonly Fault[])
 
 /** A moment of the script, and the index of the last state up to then. */
 interface Moment {
@@ -473,7 +469,7 @@ export class RunJudge {
     let startedFaults = Infinity
     const hasNewFault = (state: State): boolean => state.startedFaults > startedFaults
     const getDeadlineMs = (): number => startMs + within + this.getLatenessMs(condition)
-    for (let from: number | undefined = call.index; from !== undefined; ) {
+    for (let from: number | undefined = call.index; from !== undefined;) {
       if (hasNewFault(this.getState(from))) {
         this.notes.push('a scheduled fault restarts the window')
         ;({ atMs: startMs, startedFaults } = this.getState(from))

@@ -16,7 +16,7 @@ export function countReachableStates<S extends Json>({
 }: ReferenceModel<S>): { states: number; terminalStates: number } {
   const visited = new Set([JSON.stringify(start)])
   let ends = 0
-  for (let frontier = [start]; frontier.length > 0; ) {
+  for (let frontier = [start]; frontier.length > 0;) {
     const nextFrontier: S[] = []
     for (const state of frontier) {
       const after = next(state)

@@ -94,7 +94,7 @@ function extractArchive(invocation: ShellCommandInvocation, text: string, direct
   const archive = new TextEncoder().encode(text)
   if (!text.startsWith('\0') && !text.slice(0, BLOCK_SIZE).includes('ustar'))
     refuse(invocation, 'of anything but a plain archive')
-  for (let at = 0; at + BLOCK_SIZE <= archive.length && archive[at] !== 0; ) {
+  for (let at = 0; at + BLOCK_SIZE <= archive.length && archive[at] !== 0;) {
     const field = (from: number, length: number): string =>
       (new TextDecoder().decode(archive.subarray(at + from, at + from + length)).split('\0', 1)[0] as string).trim()
     const [prefix, name, kind] = [field(345, 155), field(0, 100), field(156, 1)]

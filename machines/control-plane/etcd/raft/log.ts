@@ -49,7 +49,7 @@ export function getLogEntry(log: RaftLog, index: number): RaftEntry | undefined 
 export function getLogEntries(log: RaftLog, from: number, limit: number): readonly RaftEntry[] {
   const end = Math.min(log.last.index, from + limit - 1)
   const entries: RaftEntry[] = []
-  for (let index = from; index <= end; ) {
+  for (let index = from; index <= end;) {
     const segment = log.segments.get(toRaftLogSegmentKey(toRaftLogSegmentNumber(index))) as RaftLogSegment
     const part = segment.slice(index - (segment[0] as RaftEntry).index, end + 1 - (segment[0] as RaftEntry).index)
     entries.push(...part)
@@ -73,7 +73,7 @@ export function appendLogEntries(log: RaftLog, entries: readonly RaftEntry[]): R
       `Invariant violated: entries ${entries[0]?.index} to ${end.index} do not follow ${log.last.index} in the raft log`,
     )
   let { segments } = log
-  for (let i = 0; i < entries.length; ) {
+  for (let i = 0; i < entries.length;) {
     const segment = toRaftLogSegmentNumber((entries[i] as RaftEntry).index)
     const capacity = (segment + 1) * SEGMENT_SIZE - (entries[i] as RaftEntry).index
     const part = entries.slice(i, i + capacity)

@@ -1,7 +1,6 @@
 /** The patched document, or the error that the API server returns for the patch. */
 export type PatchResult =
-  | { readonly value: unknown; readonly error?: undefined }
-  | { readonly error: PatchFailure; readonly value?: undefined }
+  { readonly value: unknown; readonly error?: undefined } | { readonly error: PatchFailure; readonly value?: undefined }
 export interface PatchFailure {
   readonly code: number
   /** The Status reason, which is empty for a generic 500 error. */

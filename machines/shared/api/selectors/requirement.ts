@@ -3,8 +3,7 @@ import { getOwnProperty } from '#base/collections/own-property'
 /** Matches labels against selector requirements (`Requirement` in k8s.io/apimachinery/pkg/labels). */
 export type Labels = Readonly<Record<string, string>>
 export type SelectorParseResult<T> =
-  | { readonly value: T; readonly error?: undefined }
-  | { readonly error: string; readonly value?: undefined }
+  { readonly value: T; readonly error?: undefined } | { readonly error: string; readonly value?: undefined }
 
 export type SelectorOperator = 'In' | 'NotIn' | 'Exists' | 'DoesNotExist' | 'Gt' | 'Lt'
 export interface LabelRequirement {

@@ -31,6 +31,7 @@ export function parseJsonInput(text: string): unknown {
   } catch (error) {
     const offset = /at position (\d+)/.exec(String(error))?.[1]
     const position = offset === undefined ? '' : ` at ${formatPosition(text, Number(offset))}`
+    // oxlint-disable-next-line preserve-caught-error -- The engine's error quotes the text, which may have Secrets.
     throw new SyntaxError(`truncated or malformed JSON${position}`)
   }
 }

@@ -41,7 +41,7 @@ export function* shrinkStepwise<T>(original: readonly T[], simplify: Simplify<T>
   function* listSimplified(index: number): Generator<readonly T[]> {
     for (const simpler of simplify(items[index] as T)) yield items.with(index, simpler)
   }
-  for (let size = items.length; size > 0; ) {
+  for (let size = items.length; size > 0;) {
     const { length } = items
     for (let start = Math.floor((length - 1) / size) * size; start >= 0; start -= size)
       yield* adoptFirstFailing([items.toSpliced(start, size)])
@@ -49,7 +49,7 @@ export function* shrinkStepwise<T>(original: readonly T[], simplify: Simplify<T>
     const mayShrinkFurther = items.length < length && items.length > 0
     size = size > 1 ? Math.min(items.length, Math.ceil(size / 2)) : Number(mayShrinkFurther)
   }
-  for (let i = 0; i < items.length; ) if (!(yield* adoptFirstFailing(listSimplified(i)))) i++
+  for (let i = 0; i < items.length;) if (!(yield* adoptFirstFailing(listSimplified(i)))) i++
   return items
 }
 

@@ -59,7 +59,7 @@ function* findFailing(candidates: Iterable<PlannedPath>): ShrinkPass {
 function* removeEvents(source: PathSource, path: PlannedPath): ShrinkPass {
   let smallest = path
   const shrinking = shrinkStepwise<EventChoice>(path.slice(1), simplifyEvent)
-  for (let next = shrinking.next(); !next.done; ) {
+  for (let next = shrinking.next(); !next.done;) {
     const candidate = followEvents(source, next.value)
     const failing = candidate.length <= smallest.length ? yield candidate : undefined
     smallest = failing ?? smallest

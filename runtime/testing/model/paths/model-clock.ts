@@ -131,7 +131,7 @@ export function schedulePath(
   const earliestMs: number[] = []
   let times = [StepTime.start(machine, planned[0] as PlannedStep)]
   let longest = times
-  for (let postponements = 0; times.length < planned.length; ) {
+  for (let postponements = 0; times.length < planned.length;) {
     const time = times.at(-1) as StepTime
     const step = planned[times.length] as PlannedStep
     if (time.allows(step, earliestMs[times.length])) {

@@ -29,11 +29,7 @@ export const ATTACH_DETACH_CACHES: readonly InformerSubscription[] = [
 const LOOP_PERIOD_MS = 100
 
 type Events =
-  | InformerCacheChanged
-  | OperationFinished
-  | ApiResponse
-  | CallLostEvent
-  | { readonly type: 'deadline.reached' }
+  InformerCacheChanged | OperationFinished | ApiResponse | CallLostEvent | { readonly type: 'deadline.reached' }
 const { update, updateWithEffects, when, delay } = createActionHelpers<AttachDetachContext, Events>()
 
 export const attachDetachControllerMachine = setup({

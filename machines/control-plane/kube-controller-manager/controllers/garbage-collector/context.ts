@@ -21,10 +21,7 @@ export interface GcRetryDueEvent {
   readonly key: string
 }
 export type GarbageCollectorEvent =
-  | InformerCacheChanged
-  | GcAttemptFinishedEvent
-  | GcRetryDueEvent
-  | GcDiscoveryDueEvent
+  InformerCacheChanged | GcAttemptFinishedEvent | GcRetryDueEvent | GcDiscoveryDueEvent
 export type GcActionResult = readonly [change: Partial<GarbageCollectorContext>, effects: readonly Effect[]]
 
 export const ORPHAN_KEY_PREFIX = 'orphan '

@@ -20,8 +20,7 @@ export interface PodMetricSample {
 export type PodMetricSamples = ReadonlyMap<string, PodMetricSample>
 /** Either a value or the error message that Kubernetes would report. */
 export type ValueOrError<T> =
-  | { readonly value: T; readonly error?: undefined }
-  | { readonly error: string; readonly value?: undefined }
+  { readonly value: T; readonly error?: undefined } | { readonly error: string; readonly value?: undefined }
 
 export const POD_METRICS_RESOURCE = 'pods.metrics.k8s.io'
 
