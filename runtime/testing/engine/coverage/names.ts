@@ -579,7 +579,7 @@ function checkObjectExisted(id: string, existingIds: readonly string[]): Coverag
   const advice =
     name !== undefined && (name === namespace || namesOtherNamespace)
       ? `For all objects in that namespace, pass { namespace: '${name}' } in place of the name. To assert that this one is absent, use cluster.exists('${kind.toLowerCase()}/${name}').`
-      : 'To assert that an object is absent, use cluster.exists.'
+      : 'Correct the name. If the object is meant to be absent, use cluster.exists.'
   const lacksSystemPods = isControlPlaneNode(id) && !existingIds.some(isControlPlaneNode)
   let hint = suggestName(id, existingIds)
   if (lacksSystemPods)

@@ -81,7 +81,7 @@ export function describeUnmatchedSelector(
   const sentences = [
     `the label selector "${labelSelector}" never matched any ${resource.kind}${scope}, so nothing was checked.`,
     suggestion,
-    `To assert that nothing matches, use cluster.exists('${resource.name}', { ${namespaceOption}labelSelector: '${labelSelector}' }).`,
+    `Correct the selector${namespace === undefined ? '' : ' or the namespace'}. If nothing is meant to match, use cluster.exists('${resource.name}', { ${namespaceOption}labelSelector: '${labelSelector}' }).`,
   ]
   return { message: sentences.filter(Boolean).join(' '), mayBeUnreached: suggestion === undefined }
 }
