@@ -112,7 +112,7 @@ export const WARNINGS = {
   'early-assertion': {
     group: 'Conditions',
     meaning:
-      'The last check of the test ended before the last command or fault had taken effect. The check saw the old value, and that value changed soon afterwards. This applies to an assertion. It also applies to a `runUntil` that was true at once and to an `always` that was stopped at once, if the condition reads only objects and would soon have turned false.',
+      'The last check of the test ended before the last command or fault had taken effect. The check saw the old value, and that value changed soon afterwards. This applies to an assertion. It also applies to a `runUntil` that was true at once and to an `always` that was stopped at once, if the condition reads only objects and would soon have turned false. For an `always` that was active for no time, any change of the value is enough.',
     cure: 'Use `eventually` to wait for the new value, or `always` to require that the old value stays. Stop an `always` only after waiting for the effect.',
     voidIf:
       'no time passed between the command or fault and the check, and nothing that the check read had changed. An `always` must also have begun no earlier than the instant of that command or fault',
@@ -139,10 +139,10 @@ export const WARNINGS = {
   'unread-traffic': {
     group: 'Conditions',
     meaning:
-      'The test sent requests with `traffic()`, but could not have noticed that they fail. It never read their results, read only their latency, or read the results before any request had finished. A failed request does not fail a test by itself.',
+      'The test sent requests with `traffic()`, but could not have noticed that they fail. It never read their results, read only their latency, or read the results too early, when at most one request had finished. A failed request does not fail a test by itself.',
     cure: 'Keep the result of `traffic()`, and check its `failed` count after time has passed, or in an `always` condition.',
     voidIf:
-      'the test has no other check after the first command or fault during the traffic. Otherwise the traffic may be mere load',
+      'the test has no other check after the first command or fault during the traffic. Otherwise the traffic may be mere load. If the traffic was never read and no request failed, the test must have no check since the traffic started',
     subject: 'the host of the URL',
   },
   'no-data': {
