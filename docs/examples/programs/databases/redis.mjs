@@ -146,7 +146,7 @@ function toLua(value) {
 
 /** Redis has Lua 5.1, whose numbers differ from those of later versions. */
 async function loadLua() {
-  const { Lua } = (await import('wasmoon-lua5.1')).default
+  const { Lua } = await import('wasmoon-lua5.1')
   lua = await Lua.create()
   lua.ctx.runCommand = (json) => toLua(execute(JSON.parse(json), COMMANDS))
   lua.ctx.reportMissing = (name) => reportNotSimulated(`${name} in a script of Redis`)
