@@ -32,6 +32,8 @@ type LessonRecording = Recording<ClusterOptions>
 
 /** The hash of a pod template and the suffix of a pod. They change if a value also stands in the template. */
 const GENERATED_SUFFIX = /-[bcdfghjklmnpqrstvwxz2456789]{5,10}(?![a-z\d])/g
+/** `kubectl describe secret` prints this in place of each value. */
+const DESCRIBED_SIZE = /:\s+\d+ bytes$/
 
 /** Also remembers which Secret had which values, even if the run deletes the Secret. */
 class SecretCollector extends SecretRedactor {
@@ -178,18 +180,27 @@ function replayLesson(recording: LessonRecording, redactor: SecretRedactor): Les
 }
 
 /**
- * Whether two runs differ only in secret values and generated names. Those names shift the timing, so the order and the
+ * Whether two runs differ only in generated names and printed secret values. Those names shift the timing, so the order and the
  * number of equal lines do not count.
  */
 function isSameRun(first: LessonRun, second: LessonRun, redactor: SecretRedactor): boolean {
   // A pod's name also decides between equally good nodes. That matters only for a node which the lesson names.
   const script = JSON.stringify(first.recording.operations)
   const unnamedHosts = new Set(first.hosts.filter((host) => !script.includes(host)))
-  const normalize = (text: string): string =>
-    redactor
-      .redactText(text)
-      .replaceAll(PLACEHOLDERS, REDACTED)
-      .replaceAll(GENERATED_SUFFIX, '')
-      .replaceAll(/[\w.-]*\w/g, (word) => (unnamedHosts.has(word) ? 'host' : word))
-  return isDeepStrictEqual(new Set(first.lines.map(normalize)), new Set(second.lines.map(normalize)))
+  const omitNames = (text: string): string =>
+    text.replaceAll(GENERATED_SUFFIX, '').replaceAll(/[\w.-]*\w/g, (word) => (unnamedHosts.has(word) ? 'host' : word))
+  const omitValues = (text: string): string =>
+    redactor.redactText(text).replaceAll(PLACEHOLDERS, REDACTED).replace(DESCRIBED_SIZE, '')
+  const summarize = ({ recording, lines }: LessonRun) => ({
+    // A teacher's own caption must not change at all, whereas a log may print a placeholder for a value.
+    captions: new Set(listCaptions(recording).map(omitNames)),
+    lines: new Set(lines.map(omitValues).map(omitNames)),
+  })
+  return isDeepStrictEqual(summarize(first), summarize(second))
+}
+
+function listCaptions({ operations }: LessonRecording): string[] {
+  return operations.flatMap(({ operation }) =>
+    operation.op === 'note' && operation.failedCommand === undefined ? operation.text : [],
+  )
 }

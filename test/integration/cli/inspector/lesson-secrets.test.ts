@@ -67,7 +67,7 @@ const toScript = (script: string) => ({ command: ['sh', '-c', `${script} && slee
 
 test('a Secret gets placeholders, and a script that prints or compares its value works as before', async () => {
   const body = `${toApply(DB_SECRET, toDeployment(toScript(`echo $PASSWORD; test $PASSWORD = ${PASSWORD}`)))}
-    note('The password is ${PASSWORD}.'); kubectl('logs deployment/web'); kubectl('get secret db -o yaml')`
+    kubectl('logs deployment/web'); kubectl('get secret db -o yaml'); kubectl('describe secret db')`
   const lesson = await createLessonOf(body)
   expect(listLeaks(lesson)).toEqual([])
   expect(listSentences(lesson)).toContain('1/1 ready')
@@ -166,12 +166,6 @@ const OTHER_SECRET = toSecret('cache', { stringData: { KEY: 'harmless-4417' } })
 const READ_PASSWORD = `apply(${JSON.stringify([OTHER_SECRET, DB_SECRET])});
   const password = atob(cluster.get('secrets', 'db').data.PASSWORD);`
 
-test("the lesson's code may quote a whole value that it reads from the cluster", async () => {
-  const lesson = await createLessonOf(`${READ_PASSWORD} note('The password is ' + password)`)
-  expect(JSON.stringify(lesson)).toMatch(/The password is placeholder-\d/)
-  expect(listLeaks(lesson)).toEqual([])
-})
-
 test.each([
   ['a pod no longer starts', toApply(OTHER_SECRET, DB_SECRET, toDeployment(toScript('echo $PASSWORD | grep -q ^tul')))],
   [
@@ -179,6 +173,9 @@ test.each([
     `${toApply(OTHER_SECRET, DB_SECRET, toDeployment(toScript('true')))}
     kubectl(['exec', 'deployment/web', '--', 'sh', '-c', 'echo $PASSWORD | wc -c'])`,
   ],
+  ['a caption has the value', `${READ_PASSWORD} note('The password is ' + password)`],
+  ['a caption has the value in base64', `${READ_PASSWORD} note('It is stored as ' + btoa(password))`],
+  ['a caption has the value as a constant', `${READ_PASSWORD} note('The password is ${PASSWORD}')`],
   ['a caption has a part of the value', `${READ_PASSWORD} note('It starts with ' + password.slice(0, 3))`],
   ['the code branches on the value', `${READ_PASSWORD} if (password.includes('harbour')) note('It is weak.')`],
   ['the code asserts the value', `${READ_PASSWORD} assert.match(password, /^tul/)`],
