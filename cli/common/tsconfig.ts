@@ -1,8 +1,11 @@
 /** Finds the TypeScript project that a file of the user belongs to. */
+import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
-import { createFilesMatcher, findTsconfig, parseTsconfig, type TsConfigResult } from 'get-tsconfig'
+import type { TsConfigResult } from 'get-tsconfig'
 import { getErrorMessage } from '#actor-model/base/error-message'
 import { isFile } from './confine.ts'
+
+const require = createRequire(import.meta.url)
 
 export interface Project {
   /** With `extends` applied. */
@@ -13,6 +16,8 @@ export interface Project {
 
 /** Returns the nearest `tsconfig.json` or `jsconfig.json`, or the one among its `references` that includes the file. */
 export function findProject(file: string): Project {
+  // Most runs import this module without calling it, and should not load the package.
+  const { createFilesMatcher, findTsconfig, parseTsconfig } = require('get-tsconfig') as typeof import('get-tsconfig')
   const folder = dirname(file)
   const found = ['tsconfig.json', 'jsconfig.json'].flatMap((name) => findTsconfig(folder, name) ?? [])
   const paths = new Set(found.sort((a, b) => b.length - a.length).slice(0, 1))

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { hashFiles } from '../common/build-version.ts'
 import { isFile } from '../common/confine.ts'
-import { createImportResolver, isInstalledFile } from './project-imports.ts'
+import { createImportResolver, isInstalledFile } from './import-resolver.ts'
 
 const IMPORT = /\b(?:from|import|require)\s*\(?\s*['"]([^'"\n]+)['"]/g
 

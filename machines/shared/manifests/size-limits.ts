@@ -3,7 +3,7 @@
  * would come too late. The counts are upper bounds, because the patterns also match inside strings.
  */
 
-import { describeExceededLimit, LIMITS } from '#actor-model/contract'
+import { describeExceededLimit, LIMITS } from '#actor-model/options/limits'
 import type { ManifestProblem } from './problems.ts'
 
 /**

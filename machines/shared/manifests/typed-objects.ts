@@ -1,6 +1,6 @@
 /** Converts the objects of client libraries, such as @kubernetes/client-node and cdk8s, to their JSON form. */
 
-import { LIMITS } from '#actor-model/contract'
+import { LIMITS } from '#actor-model/options/limits'
 import { findResourceByKind, type Schema } from '#api/schema/schema'
 import { getNewestApiProfile } from '#api/versions/profile'
 import { getOwnProperty } from '#base/collections/own-property'

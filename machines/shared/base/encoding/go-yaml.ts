@@ -13,7 +13,7 @@ import {
   Parser,
   type SchemaOptions,
 } from 'yaml'
-import { LIMITS } from '#actor-model/contract'
+import { LIMITS } from '#actor-model/options/limits'
 import { type AliasUsage, createAliasUsage } from './yaml/aliasing.ts'
 import { YamlRefusalError } from './yaml/errors.ts'
 import { type RepeatedKey, type YamlDialect, YamlResolver } from './yaml/resolve.ts'

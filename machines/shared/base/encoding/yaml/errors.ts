@@ -1,6 +1,6 @@
 /** Describes errors in YAML without quoting the input, which may hold a Secret whose values no redactor has seen. */
 import { type ErrorCode, YAMLParseError } from 'yaml'
-import { describeExceededLimit, LIMITS } from '#actor-model/contract'
+import { describeExceededLimit, LIMITS } from '#actor-model/options/limits'
 
 export const TOO_DEEP_MESSAGE = describeExceededLimit(LIMITS.nesting, 'Flatten the maps and lists.')
 

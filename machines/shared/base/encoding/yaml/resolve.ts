@@ -4,7 +4,7 @@
  * on the length of the text, and a limit is found to be exceeded before anything has been expanded.
  */
 import { isAlias, isMap, isScalar, isSeq, type Node, Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml'
-import { LIMITS } from '#actor-model/contract'
+import { LIMITS } from '#actor-model/options/limits'
 import { type AliasUsage, isExcessiveAliasing } from './aliasing.ts'
 import { YamlRefusalError, type YamlRefusalReason } from './errors.ts'
 import { formatGoKey } from './scalars.ts'
