@@ -18,9 +18,9 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import type { WarningName } from '#runtime/cluster/config/warnings'
 import { getListKey } from '#runtime/cluster-state/queries/empty-lists'
 import { ReadLog } from '#runtime/cluster-state/queries/read-log'
-import type { EmptyEvery } from '#runtime/cluster-state/queries/reads'
 import {
   type CallRead,
+  type EmptyEvery,
   type FieldRead,
   type ObjectRead,
   POD_LIST_FIELDS,

@@ -42,8 +42,8 @@ export interface StaleField extends FieldValues {
  * Whether a test that has just ended may have meant to read a stale field. Nothing beside a pod shows that its status is
  * frozen, so a test of that ends the outage, after which the status catches up.
  */
-export const mayBeMeant = ({ isUnwritten }: StaleField, { reader }: Cluster): boolean =>
-  isUnwritten === true && reader.isServing
+export const mayBeMeant = ({ isUnwritten }: StaleField, cluster: Cluster): boolean =>
+  isUnwritten === true && cluster.reader.isServing
 
 /** No two objects of these kinds share a pod. */
 const SEPARATE_WORKLOADS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job']

@@ -6,8 +6,13 @@
 
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { getListKey } from '#runtime/cluster-state/queries/empty-lists'
-import type { EmptyEvery, ExpectedList } from '#runtime/cluster-state/queries/reads'
-import { type CallRead, type ObjectRead, POD_LIST_FIELDS } from '#runtime/cluster-state/queries/reads'
+import {
+  type CallRead,
+  type EmptyEvery,
+  type ExpectedList,
+  type ObjectRead,
+  POD_LIST_FIELDS,
+} from '#runtime/cluster-state/queries/reads'
 import { demandsAbsence, EMPTY_LIST_ADVICE } from '../coverage/empty-every.ts'
 import {
   findMissingNamespace,

@@ -14,9 +14,10 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import { readTrafficContext } from '#runtime/cluster/traffic/traffic'
 import { describeUnmetCondition } from '#runtime/cluster/waits/readiness'
 import { type ConditionReads, getReadKey, ReadLog } from '#runtime/cluster-state/queries/read-log'
-import type { EmptyEvery, ExpectedList } from '#runtime/cluster-state/queries/reads'
 import {
   type CallRead,
+  type EmptyEvery,
+  type ExpectedList,
   type FieldRead,
   type ObjectRead,
   type ObjectReadListener,
