@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { tryCall } from '#actor-model/base/try-call'
-import type { KubectlFinished } from '#protocol/kubectl'
+import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { setOperationRewriter } from '#runtime/actor-system/actor-system'
 import { observeTrace } from '#runtime/actor-system/inspect/trace'
@@ -33,7 +33,7 @@ type LessonRecording = Recording<ClusterOptions>
 /** The hash of a pod template and the suffix of a pod. They change if a value also stands in the template. */
 const GENERATED_SUFFIX = /-[bcdfghjklmnpqrstvwxz2456789]{5,10}(?![a-z\d])/g
 /** `kubectl describe secret` prints this in place of each value. */
-const DESCRIBED_SIZE = /:\s+\d+ bytes$/
+const DESCRIBED_SIZE = /:\s+\d+ bytes$/gm
 
 /** Also remembers which Secret had which values, even if the run deletes the Secret. */
 class SecretCollector extends SecretRedactor {
@@ -157,13 +157,15 @@ function replayLesson(recording: LessonRecording, redactor: SecretRedactor): Les
   const { system } = cluster
   const recorder = new TraceRecorder(cluster)
   const outputs: string[] = []
-  const spawned = new Set(
-    recording.operations.flatMap(({ operation }) => (operation.op === 'spawn' ? operation.address : [])),
+  const spawned = new Map(
+    recording.operations.flatMap(({ operation }) => (operation.op === 'spawn' ? [[operation.address, operation]] : [])),
   )
   observeTrace(system, (record) => {
     const finished = findSentEvent<KubectlFinished>(record, 'kubectl.finished')
     if (finished === undefined || !spawned.has(record.to)) return
-    const output = redactor.redactText(finished.stdout)
+    const { command } = (spawned.get(record.to)?.input ?? {}) as Partial<KubectlInput>
+    const isDescribe = command?.command === 'line' && command.argv.includes('describe')
+    const output = redactor.redactText(isDescribe ? finished.stdout.replaceAll(DESCRIBED_SIZE, '') : finished.stdout)
     for (const line of output.split('\n')) outputs.push(`${finished.exitCode} ${line}`)
   })
   learnCluster(redactor, cluster)
@@ -189,8 +191,7 @@ function isSameRun(first: LessonRun, second: LessonRun, redactor: SecretRedactor
   const unnamedHosts = new Set(first.hosts.filter((host) => !script.includes(host)))
   const omitNames = (text: string): string =>
     text.replaceAll(GENERATED_SUFFIX, '').replaceAll(/[\w.-]*\w/g, (word) => (unnamedHosts.has(word) ? 'host' : word))
-  const omitValues = (text: string): string =>
-    redactor.redactText(text).replaceAll(PLACEHOLDERS, REDACTED).replace(DESCRIBED_SIZE, '')
+  const omitValues = (text: string): string => redactor.redactText(text).replaceAll(PLACEHOLDERS, REDACTED)
   const summarize = ({ recording, lines }: LessonRun) => ({
     // A teacher's own caption must not change at all, whereas a log may print a placeholder for a value.
     captions: new Set(listCaptions(recording).map(omitNames)),

@@ -171,7 +171,7 @@ test.each([
   [
     'a command has another result',
     `${toApply(OTHER_SECRET, DB_SECRET, toDeployment(toScript('true')))}
-    kubectl(['exec', 'deployment/web', '--', 'sh', '-c', 'echo $PASSWORD | wc -c'])`,
+    kubectl(['exec', 'deployment/web', '--', 'sh', '-c', 'echo length: $(echo $PASSWORD | wc -c) bytes'])`,
   ],
   ['a caption has the value', `${READ_PASSWORD} note('The password is ' + password)`],
   ['a caption has the value in base64', `${READ_PASSWORD} note('It is stored as ' + btoa(password))`],
