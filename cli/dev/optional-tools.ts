@@ -1,4 +1,4 @@
-/** Finds the tools for the site, the Markdown and Mermaid checks, and releases, which only `npm run tools` installs. */
+/** Finds the tools for the site and the Markdown and Mermaid checks, which only `npm run tools` installs. */
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'

@@ -8,12 +8,6 @@ import { TOOL_MODULES } from '../optional-tools.ts'
 /** Browsers show a text file, but may download a Markdown file. */
 export const SITE_NOTICES_FILE = 'third-party-licenses.txt'
 
-/**
- * Mermaid's script is copied ready-made, so the bundler does not see what it contains. That is Mermaid's dependencies,
- * and two libraries that Mermaid inlines without declaring them. The tools include those two only for their licences.
- */
-const MERMAID_PACKAGES = ['mermaid', 'js-yaml', 'langium']
-
 /** Lists the `package.json` of the named tools and of their dependencies, direct or not. */
 function listManifests(names) {
   const manifests = new Set(names.map((name) => join(TOOL_MODULES, name, 'package.json')))
@@ -35,7 +29,8 @@ export const siteNotices = {
   // The server's bundle only renders the pages, and is not published.
   apply: ({ build }) => !build?.ssr,
   generateBundle(_, bundle) {
-    const files = [...listBundledFiles(Object.values(bundle)), ...listManifests(MERMAID_PACKAGES)]
+    // Mermaid's script is copied ready-made, so the bundler does not see that it contains Mermaid's dependencies.
+    const files = [...listBundledFiles(Object.values(bundle)), ...listManifests(['mermaid'])]
     this.emitFile({ type: 'asset', fileName: SITE_NOTICES_FILE, source: renderNotices(collectNotices(files)) })
   },
 }

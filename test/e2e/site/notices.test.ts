@@ -9,12 +9,7 @@ import { skipWithoutTools } from '#test/support/prerequisites'
 
 const folder = createTempDirectory()
 
-/** Lists the packages in Mermaid's script by its source map, which also has the path comments of inlined code. */
-function listMermaidPackages(): string[] {
-  const sourceMap = readFileSync(join(TOOL_MODULES, 'mermaid/dist/mermaid.min.js.map'), 'utf8')
-  const paths = sourceMap.matchAll(/\.pnpm\/[^/]+\/node_modules\/((?:@[^/]+\/)?[^/]+)/g)
-  return [...new Set([...paths].map(([, name = '']) => name))]
-}
+const readMermaidFile = (name: string): string => readFileSync(join(TOOL_MODULES, 'mermaid', name), 'utf8')
 
 test('the site links to the licences of its theme and of all that Mermaid contains', (context) => {
   skipWithoutTools(context)
@@ -32,7 +27,11 @@ test('the site links to the licences of its theme and of all that Mermaid contai
   const readBuiltFile = (name: string) => readFileSync(join(folder, '.vitepress/dist', name), 'utf8')
   expect(readBuiltFile('index.html')).toContain('href="/orrery/third-party-licenses.txt"')
   const notices = readBuiltFile('third-party-licenses.txt')
-  const packages = ['vitepress', '@vue/runtime-core', 'minisearch', 'mermaid', ...listMermaidPackages()]
-  expect(packages).toContain('chevrotain')
+  const mermaidPackages = Object.keys(JSON.parse(readMermaidFile('package.json')).dependencies)
+  const packages = ['vitepress', '@vue/runtime-core', 'minisearch', 'mermaid', ...mermaidPackages]
+  expect(packages).toContain('@mermaid-js/diagram-state')
   expect(packages.filter((name) => !notices.includes(`## ${name} `))).toEqual([])
+  // This file has the licences of the code that Mermaid inlines.
+  const inlined = readMermaidFile('THIRD_PARTY_NOTICES').split('\n')
+  expect(inlined.filter((line) => !notices.includes(line.trim()))).toEqual([])
 })
