@@ -40,7 +40,7 @@ function configureMarkdown({ renderer: { rules }, utils }) {
   rules.text = (...args) => text(...args).replaceAll('{{', '&#123;&#123;')
   rules.fence = (tokens, i, ...rest) =>
     tokens[i].info === 'mermaid'
-      ? `<pre class="mermaid" v-pre>${utils.escapeHtml(tokens[i].content)}</pre>`
+      ? `<pre class="mermaid-diagram" v-pre>${utils.escapeHtml(tokens[i].content)}</pre>`
       : fence(tokens, i, ...rest)
   // A diagram is often wider than the page, and the links in it work only when it is opened by itself.
   rules.image = (tokens, i, ...rest) =>

@@ -18,7 +18,8 @@ const loadMermaid = () =>
   }))
 
 async function renderDiagrams(isDark) {
-  const elements = document.querySelectorAll('pre.mermaid')
+  // Mermaid would draw the class `mermaid` by itself as it loads, and so replace the source of each diagram.
+  const elements = document.querySelectorAll('pre.mermaid-diagram')
   if (elements.length === 0) return
   const mermaid = await loadMermaid()
   mermaid.initialize({ startOnLoad: false, theme: isDark ? 'dark' : 'neutral' })

@@ -102,14 +102,14 @@ test('the sidebar has the sections and links of the index, and leads to a guide'
 
 test('every Mermaid diagram is drawn, and is drawn again in the dark theme', async (context) => {
   const page = await openSite(context, '')
-  const diagrams = page.locator('.mermaid > svg:not([aria-roledescription=error])')
+  const diagrams = page.locator('.mermaid-diagram > svg:not([aria-roledescription=error])')
   for (const file of listDocPages('.')) {
     const count = readFileSync(file, 'utf8').match(/^```mermaid$/gm)?.length
     if (count === undefined) continue
     await page.goto(getUrl(file.replace('README', 'index').replace(/md$/, 'html')))
     await poll(() => diagrams.count()).toBe(count)
   }
-  const readFill = () => page.evaluate(`getComputedStyle(document.querySelector('.mermaid > svg')).fill`)
+  const readFill = () => page.evaluate(`getComputedStyle(document.querySelector('.mermaid-diagram > svg text')).fill`)
   const lightFill = await readFill()
   await page.locator('.VPNavBarAppearance button').click()
   await poll(readFill).not.toBe(lightFill)
