@@ -16,7 +16,7 @@ export const isInstalledFile = (path: string): boolean => path.split(/[\\/]/).in
 
 /** Returns a function that finds the file of an import, or undefined. Node.js's modules and this package have none. */
 export function createImportResolver(importer: string): (specifier: string) => string | undefined {
-  // Every test imports this module, but only the recording of a failure needs these packages.
+  // Every test imports this module, but most never resolve an import, and should not load these packages.
   const { createJiti } = require('jiti') as typeof import('jiti')
   const { createPathsMatcher } = require('get-tsconfig') as typeof import('get-tsconfig')
   const jiti = createJiti(importer, JITI_OPTIONS)
