@@ -1,6 +1,6 @@
 /** What a playground has stored in a browser must open in every later release. Never edit a file of `scripts/`. */
 
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { createCluster } from '#runtime/cluster/create'
 import { PlaygroundDriver } from '../integration/cli/inspector/playground-driver.ts'
@@ -8,7 +8,10 @@ import { PlaygroundDriver } from '../integration/cli/inspector/playground-driver
 const read = (name: string): string => readFileSync(new URL(`scripts/${name}`, import.meta.url), 'utf8')
 const stored = read('format-1.json')
 
-test('a script of format 1 opens whole, with a notice that another build has stored it', () => {
+const withoutLesson = readdirSync(new URL('scripts', import.meta.url)).filter((name) => !name.includes('lesson'))
+
+test.each(withoutLesson)('the script %s opens whole, with a notice that another build has stored it', (name) => {
+  const stored = read(name)
   const page = new PlaygroundDriver({}, { stored })
   expect(page.entries).toEqual(JSON.parse(stored).entries)
   expect(page.kubectl('get deploy web -o jsonpath={.status.availableReplicas}')).toBe('2')

@@ -1,6 +1,5 @@
 /**
- * Has a release write the files that users keep, and stores them for `stored-files.test.ts`. It needs Node.js 26 and
- * kubectl.
+ * Has a release write the files that users keep, and stores them for `stored-files.test.ts`. It needs kubectl.
  *
  * Usage: node test/releases/write.ts BUILT_CHECKOUT NAME
  */
@@ -9,12 +8,14 @@ import { once } from 'node:events'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
 
 const [checkout, name] = process.argv.slice(2)
 if (checkout === undefined || name === undefined)
   throw new Error('Usage: node test/releases/write.ts BUILT_CHECKOUT NAME')
-const executable = resolve(checkout, 'cli/orrery.js')
+const release = resolve(checkout)
+const executable = join(release, 'cli/orrery.js')
 const target = join(import.meta.dirname, 'files', name)
 if (process.platform === 'win32') throw new Error('This script needs POSIX signals.')
 // This throws if the folder exists, because the files of a release never change.
@@ -23,8 +24,8 @@ fs.mkdirSync(target)
 const project = fs.mkdtempSync(join(tmpdir(), 'orrery-release-'))
 fs.cpSync(join(import.meta.dirname, 'project'), project, { recursive: true })
 fs.mkdirSync(join(project, 'node_modules'))
-fs.symlinkSync(resolve(checkout), join(project, 'node_modules/kube-orrery'))
-fs.symlinkSync(resolve(checkout, 'node_modules/xstate'), join(project, 'node_modules/xstate'))
+fs.symlinkSync(release, join(project, 'node_modules/kube-orrery'))
+fs.symlinkSync(join(release, 'node_modules/xstate'), join(project, 'node_modules/xstate'))
 fs.writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
 process.chdir(project)
 process.env.ORRERY_WORKERS = '0'
@@ -84,6 +85,15 @@ process.env.ORRERY_UPDATE = '1'
 orrery(0, 'check --config baseline-config.yaml')
 delete process.env.ORRERY_UPDATE
 fs.copyFileSync('orrery.baseline.yaml', join(import.meta.dirname, 'baselines', `${name}.yaml`))
+
+// The class runs in the playground's worker, and the page stores the script that it returns.
+const { Playground }: typeof import('#cli/inspector/playground') = await import(
+  pathToFileURL(join(release, 'cli/inspector/playground.ts')).href
+)
+const playground = new Playground({ lessons: [], build: name, options: { nodes: 3 } })
+const { entries } = JSON.parse(fs.readFileSync(join(import.meta.dirname, 'scripts/format-1.json'), 'utf8'))
+for (const entry of entries) playground.execute(entry.type === 'run' ? { type: 'advance', ms: entry.ms } : entry)
+fs.writeFileSync(join(import.meta.dirname, 'scripts', `${name}.json`), `${playground.takeUpdate().session?.stored}`)
 
 // Users write the last two files themselves, so the release only has to accept them.
 orrery(0, 'test searched.ts --systematic --depth 1 --accepted accepted.yaml')

@@ -1,0 +1,2 @@
+- property: both copies exist
+  reason: The controller is being rewritten.
