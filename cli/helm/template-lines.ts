@@ -1,7 +1,5 @@
 /** Finds the line of a Helm template from which an object was rendered. */
 
-import { groupToMap } from '#actor-model/base/collections'
-
 /** A line that more documents of one file have, such as `metadata:`, does not tell them apart. */
 const MAX_CANDIDATES_PER_LINE = 50
 
@@ -20,7 +18,7 @@ export function indexTemplate(text: string): (output: string) => number {
   const occurrences = documents.flatMap((document) =>
     Array.from(new Set(document.lines), (line) => ({ line, document })),
   )
-  const occurrencesByLine = groupToMap(occurrences, ({ line }) => line)
+  const occurrencesByLine = Map.groupBy(occurrences, ({ line }) => line)
   return (output) => {
     const rendered = new Set(output.split(/\r?\n/))
     const candidates = new Set<(typeof documents)[number]>()

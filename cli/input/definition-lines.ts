@@ -1,7 +1,5 @@
 /** Finds the line of a manifest file that defines an object which kustomize has built. */
 
-import { groupToMap } from '#actor-model/base/collections'
-
 /** Reads the kind and name without parsing, because the file is parsed only by kustomize. */
 const readKindAndName = (text: string) => ({
   kind: /^kind: *["']?(\w+)/m.exec(text)?.[1],
@@ -20,14 +18,14 @@ export function indexDefinitions(text: string): (output: string) => number {
     start += lines.length - 1
     return { ...readKindAndName(document), line }
   })
-  const definitionsById = groupToMap(definitions, ({ kind, name }) => `${kind}/${name}`)
+  const definitionsById = Map.groupBy(definitions, ({ kind, name }) => `${kind}/${name}`)
   const nameLengths = [...new Set(definitions.map(({ name }) => name.length))].sort((a, b) => b - a)
   return (output) => {
     const { kind, name } = readKindAndName(output)
     for (const length of nameLengths) {
       let line = Infinity
       for (let at = 0; at + length <= name.length; at++)
-        line = Math.min(line, definitionsById.get(`${kind}/${name.slice(at, at + length)}`)?.[0].line ?? Infinity)
+        line = Math.min(line, definitionsById.get(`${kind}/${name.slice(at, at + length)}`)?.[0]?.line ?? Infinity)
       if (line < Infinity) return line
     }
     return 1

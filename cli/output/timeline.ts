@@ -1,6 +1,6 @@
 /** Formats the timeline of a run for the terminal, and shortens it. */
 
-import { groupToMap } from '#actor-model/base/collections'
+import { groupBy } from '#actor-model/base/collections'
 import { formatRoundedDuration, formatSimulatedTime, isLongDuration } from '#actor-model/options/duration'
 import type { TimelineEntry } from '#runtime/inspection/recording/timeline'
 import { toSingleLine } from './filter.ts'
@@ -38,11 +38,11 @@ function getFoldingKey({ event, kind, source, text }: TimelineEntry, folding: Fo
 /** Shows each group of Events as its first Event with a count. Events are never folded across a command or a fault. */
 export function foldEvents(entries: readonly TimelineEntry[], folding: Folding): TimelineEntry[] {
   let actionCount = 0
-  const groups = groupToMap(entries, (entry) => {
+  const groups = groupBy(entries, (entry) => {
     if (isAction(entry)) actionCount++
     return entry.event === undefined ? entry : `${actionCount} ${getFoldingKey(entry, folding)}`
   })
-  return [...groups.values()].map(([first, ...others]) => {
+  return groups.map(([first, ...others]) => {
     const last = others.at(-1)
     if (last === undefined) return first
     const isRepeated = others.every(({ text }) => text === first.text)

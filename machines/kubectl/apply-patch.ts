@@ -6,7 +6,6 @@ import { omitNestedFields } from '#api/schema/omit-fields'
 import { findResourceByName } from '#api/schema/schema'
 import { getNewestApiProfile } from '#api/versions/profile'
 import { isRecord, type JsonObject } from '#base/collections/records'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { marshalGoJson } from '#base/encoding/go-format'
 import type { PatchType } from '#protocol/api'
 import type { ManifestObject } from '#protocol/kubectl'
@@ -23,9 +22,10 @@ export function withLastAppliedAnnotation({ object, helmMetadata }: ManifestObje
   delete annotations[LAST_APPLIED_ANNOTATION]
   const unannotated = { ...object, metadata: { ...metadata, annotations } }
   const text = `${marshalGoJson(unannotated)}\n`
-  const annotated = shallowMerge(object, {
-    metadata: shallowMerge(metadata, { annotations: shallowMerge(annotations, { [LAST_APPLIED_ANNOTATION]: text }) }),
-  })
+  const annotated = {
+    ...object,
+    metadata: { ...metadata, annotations: { ...annotations, [LAST_APPLIED_ANNOTATION]: text } },
+  }
   return withAddedMetadata(annotated, helmMetadata)
 }
 

@@ -4,7 +4,6 @@
  * other machine has a box with its purpose and the number of actors that run it. Start with `renderComponentSvg`.
  */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { HEIGHT_WITHIN_MARGINS_PX, PAGE_SIZE } from './page.ts'
 import { type Figure, getSlideScale, MAX_FIGURE_SIZE } from './slides.ts'
 import { layoutFlow } from './statechart/flow.ts'
@@ -155,7 +154,7 @@ function renderBody({ main, boxes }: ComponentPicture, grid: Grid): Block {
 /** Each group stays in one column, unless it is the only group, whose boxes then share all columns. */
 function renderGroups(boxes: readonly ComponentBox[], grid: Grid): Block {
   const { spacingPx } = grid
-  const groups = [...groupToMap(boxes, ({ group = '' }) => group)]
+  const groups = [...Map.groupBy(boxes, ({ group = '' }) => group)]
   const items = groups.length === 1 ? boxes.length : groups.length
   const rows = Math.ceil(items / grid.columns)
   const columns = Math.ceil(items / rows)

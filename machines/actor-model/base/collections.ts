@@ -1,20 +1,8 @@
-/** Operations on lists and records that Node.js 20 lacks. */
-
-/** Groups items by key, in the order of their first appearance, like `Map.groupBy`. */
-export function groupToMap<T, Key>(items: readonly T[], getKey: (item: T) => Key): Map<Key, [T, ...T[]]> {
-  const groups = new Map<Key, [T, ...T[]]>()
-  for (const item of items) {
-    const key = getKey(item)
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [item])
-    else group.push(item)
-  }
-  return groups
-}
+/** Operations on lists and records that JavaScript lacks. */
 
 /** Groups items with the same key, in the order of their first appearance. */
 export function groupBy<T>(items: readonly T[], getKey: (item: T) => unknown): [T, ...T[]][] {
-  return [...groupToMap(items, getKey).values()]
+  return [...Map.groupBy(items, getKey).values()] as [T, ...T[]][]
 }
 
 /** Keeps the first item with each key. */

@@ -1,5 +1,4 @@
 /** Finds where the requests for the backend of an Ingress or an HTTPRoute go, or why they go nowhere. */
-import { groupToMap } from '#actor-model/base/collections'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
@@ -49,15 +48,15 @@ function listEndpoints({ ports, endpoints }: EndpointSlice, portName: string, is
 
 /** Every route is resolved again after each change, so a search of all slices for each one would take cubic time. */
 const groupSlicesByService = memoizeByIdentity(({ objects }: InformerCache) =>
-  groupToMap(
-    objects.values(),
+  Map.groupBy(
+    objects.values() as readonly object[] as readonly EndpointSlice[],
     ({ metadata }) => `${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name'] ?? ''}`,
   ),
 )
 
 export function listServiceSlices(caches: InformerCaches, service: Service): readonly EndpointSlice[] {
   const cache = caches['endpointslices.discovery.k8s.io']
-  return ((cache && groupSlicesByService(cache).get(objectKey(service))) ?? []) as readonly EndpointSlice[]
+  return (cache && groupSlicesByService(cache).get(objectKey(service))) ?? []
 }
 
 export function resolveEndpoints(caches: InformerCaches, service: Service, port: core.ServicePort): Upstream {

@@ -5,7 +5,6 @@
 
 import { deriveRandom } from '#actor-model/contract'
 import { isStatusConditionTrue } from '#api/meta/conditions'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { KwokInput, KwokPodStage } from '#protocol/kwok'
 import type { core, Node, Pod } from '#protocol/objects'
@@ -63,12 +62,13 @@ function buildHeartbeatStatus({ metadata, status }: Node, { nodeIP, nodeName, no
 export function buildKwokNodeStageStatus(stage: KwokNodeStage, node: Node, input: KwokInput, at: number): object {
   if (stage === 'node-heartbeat-with-lease') return buildHeartbeatStatus(node, input, at)
   const { status } = node
-  return shallowMerge(buildHeartbeatStatus(node, input, at), {
+  return {
+    ...buildHeartbeatStatus(node, input, at),
     allocatable: omitIfEmpty(status?.allocatable) ?? DEFAULT_CAPACITY,
     capacity: omitIfEmpty(status?.capacity) ?? DEFAULT_CAPACITY,
     nodeInfo: buildNodeInfo(status?.nodeInfo),
     phase: 'Running',
-  })
+  }
 }
 
 const omitIfEmpty = <T extends object>(value: T | undefined): T | undefined =>

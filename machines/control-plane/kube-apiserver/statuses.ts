@@ -1,7 +1,6 @@
 /** Constructors for Status objects, with upstream's exact messages (apimachinery pkg/api/errors). */
 
 import { type Address, type CallId, respond } from '#actor-model/contract'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest, ApiResponse, Status, StatusDetails } from '#protocol/api'
 import type { ResourceName } from '#protocol/objects'
 
@@ -26,7 +25,7 @@ export function buildStatusDetails(resource: ResourceName, name: string | undefi
   const dot = resource.indexOf('.')
   const kind = dot < 0 ? resource : resource.slice(0, dot)
   const nameField = name === undefined || name === '' ? {} : { name }
-  return shallowMerge(nameField, dot < 0 ? { kind } : { group: resource.slice(dot + 1), kind })
+  return { ...nameField, ...(dot < 0 ? { kind } : { group: resource.slice(dot + 1), kind }) }
 }
 const formatResourceAndName = (resource: string, name: string | undefined): string =>
   name === undefined || name === '' ? resource : `${resource} "${name}"`

@@ -1,7 +1,6 @@
 /** Builds the Events and pod status patches that report scheduling decisions. */
 import { observePodGeneration } from '#api/meta/conditions'
 import type { Features } from '#api/versions/features'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import { buildPatchRequest, toObjectRequestTarget } from '#client/requests'
 import type { ApiRequest, UserInfo } from '#protocol/api'
@@ -109,6 +108,6 @@ function hasIdenticalCondition({ status }: Pod, { type, status: value, reason, m
 function withTransitionTime(pod: Pod, condition: core.PodCondition, at: number, features: Features) {
   const previous = getConditions(pod.status).find(({ type }) => type === condition.type)
   const lastTransitionTime = previous?.status === condition.status ? previous.lastTransitionTime : formatRfc3339(at)
-  return shallowMerge(condition, { ...observePodGeneration(pod, features), lastProbeTime: null, lastTransitionTime })
+  return { ...condition, ...observePodGeneration(pod, features), lastProbeTime: null, lastTransitionTime }
 }
 const getConditions = (status: Pod['status']): readonly core.PodCondition[] => status?.conditions ?? []

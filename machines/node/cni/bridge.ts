@@ -6,7 +6,6 @@
  */
 
 import { SortedMap } from '#actor-model/base/sorted-map'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import {
   type AllocatedIp,
   allocateContainerIps,
@@ -70,7 +69,7 @@ export function runCniAdd(
     return { error: `container veth name provided (${CONTAINER_INTERFACE}) already exists`, allocations: previous }
   const interfaces = previous.interfaces.set(container, true)
   const reservation = allocateContainerIps(ranges, previous, container, requested)
-  const allocations = shallowMerge(reservation.allocations, { interfaces })
+  const allocations = { ...reservation.allocations, interfaces }
   if ('error' in reservation) return { error: reservation.error, allocations }
   return {
     ips: reservation.ips,

@@ -1,6 +1,5 @@
 /** Whether each workload is ready at this instant, and why not. `readiness.ts` adds the stability window. */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { omitPostFilterMessage } from '#api/scheduling/fit-error'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { parseTime } from '#base/time/time'
@@ -42,7 +41,7 @@ export function assessWorkloadReadiness(
   const nodes = objects.map(toOwnershipNode)
   const uids = new Set(nodes.map(({ uid }) => uid))
   const owned = nodes.filter(({ ownerUid }) => ownerUid !== undefined)
-  const controlled = groupToMap(owned, ({ ownerUid }) => ownerUid)
+  const controlled = Map.groupBy(owned, ({ ownerUid }) => ownerUid)
   const isTopLevel = ({ object, ownerUid, ownerKind }: OwnershipNode): boolean => {
     if (ownerUid === undefined) return true
     if (ownerKind !== 'CronJob') return !uids.has(ownerUid)

@@ -15,7 +15,7 @@
  * No command waits for a writer, because it would get ahead of a test that creates the object in its next line.
  */
 
-import { groupBy, groupToMap } from '#actor-model/base/collections'
+import { groupBy } from '#actor-model/base/collections'
 import { defineActor, describeActor, MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { isCreatedFromTemplate } from '#api/assumptions/origin'
@@ -362,7 +362,7 @@ export class AssumedWrites {
   private listWritable(writer: PossibleWriter, names: readonly GivenName[], namespace: string): WritableObject[] {
     const { rules } = this.getRules(writer, namespace)
     // A mounted file may have a hundred thousand words.
-    const usesByName = groupToMap(names, ({ name }) => name)
+    const usesByName = Map.groupBy(names, ({ name }) => name)
     const listUses = ({ object }: ManifestObject) => usesByName.get(object.metadata.name) ?? []
     const words = new Set([...usesByName.keys(), ...rules.flatMap(({ resourceNames = [] }) => resourceNames)])
     words.delete('')

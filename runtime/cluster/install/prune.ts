@@ -1,6 +1,5 @@
 /** Finds and deletes the objects that an upgrade no longer has. */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { listUnrenderedApplications } from '#manifests/applications'
 import { hasSyncOption, isHelmHook, isHook, listHookEvents } from '#manifests/hooks'
@@ -71,7 +70,7 @@ const isInstalledByHelm = ({ source }: LocatedManifest): boolean =>
 /** A hook is no part of a release, so Helm deletes an object that has become one, after the pre-upgrade hooks. */
 function listTurnedIntoHooks(before: readonly LocatedManifest[], after: readonly LocatedManifest[]): LocatedManifest[] {
   const hooks = after.filter((each) => isInstalledByHelm(each) && isHelmHook(each))
-  const hooksById = groupToMap(hooks, getQualifiedId)
+  const hooksById = Map.groupBy(hooks, getQualifiedId)
   const objects = after.filter((each) => !hooks.includes(each))
   return listRemovedManifests(before.filter(isInstalledByHelm), objects).filter((manifest) => {
     const ownHooks = hooksById.get(getQualifiedId(manifest))

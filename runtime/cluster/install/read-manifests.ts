@@ -1,6 +1,5 @@
 /** Reads the manifests that the library accepts: a path, text or an object, or a list of them. */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { LIMITS } from '#actor-model/options/limits'
 import { UsageError } from '#actor-model/options/usage-error'
 import { exceedsNestingDepth } from '#api/meta/request-limits'
@@ -84,7 +83,7 @@ function parseObjects(
 
 /** The parser has seen only the JSON of the items, so this gives each manifest the file and line of its item. */
 function restoreSources(manifests: readonly LocatedManifest[], items: readonly ApiObject[]): LocatedManifest[] {
-  const itemsById = groupToMap(items.filter(getAttachedSource), (object) => getManifestId({ object }))
+  const itemsById = Map.groupBy(items.filter(getAttachedSource), (object) => getManifestId({ object }))
   return manifests.map((manifest) => {
     const object = manifest.inheritsNamespace ? withoutNamespace(manifest.object) : manifest.object
     return { ...manifest, source: getAttachedSource(itemsById.get(getManifestId({ object }))?.shift()) }

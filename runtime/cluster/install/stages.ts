@@ -1,6 +1,5 @@
 /** Divides an input into the stages that are installed one after another, each between its own pre and post hooks. */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { isHook } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 
@@ -26,7 +25,7 @@ export function listStages(manifests: readonly LocatedManifest[]): Stage[] {
   const applications = new Set(hooks.flatMap(({ source }) => source?.application ?? []))
   const charts = new Set<string>()
   let lastChart: string | undefined
-  const byOwner = groupToMap(manifests, (manifest) => {
+  const byOwner = Map.groupBy(manifests, (manifest) => {
     const owner = findOwner(manifest)
     if (owner === undefined || !withHooks.has(owner)) return lastChart
     if (!applications.has(owner) && !charts.has(owner)) {

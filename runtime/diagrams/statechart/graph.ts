@@ -1,7 +1,5 @@
 /** Answers questions about the arrows of a view, as a directed graph whose nodes can be nested. */
 
-import { groupToMap } from '#actor-model/base/collections'
-
 export interface Link {
   readonly source: string
   readonly target: string
@@ -11,7 +9,7 @@ export interface Link {
 export type Parents = ReadonlyMap<string, string | undefined>
 
 export const groupBySource = <T extends Link>(links: readonly T[]): Map<string, T[]> =>
-  groupToMap(links, ({ source }) => source)
+  Map.groupBy(links, ({ source }) => source)
 
 /** Returns the nodes to which links lead from a node, including that node. */
 export function findReachable(exits: ReadonlyMap<string, readonly Link[]>, from: string): Set<string> {

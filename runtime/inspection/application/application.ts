@@ -1,6 +1,6 @@
 /** Derives the user's application from a trace: its workloads, Services, routes, calls and failed requests. */
 
-import { groupBy, groupToMap } from '#actor-model/base/collections'
+import { groupBy } from '#actor-model/base/collections'
 import { compareStrings } from '#base/collections/compare'
 import { isPodTerminal } from '#client/controller/pod-utils'
 import { HTTP_ROUTES, type HttpRoute, listItems } from '#machines/addons/ingress/gateway-api'
@@ -101,7 +101,7 @@ class ApplicationBuilder {
   }
 
   private addWorkloads(workloads: readonly KeyedObject[]): void {
-    const podsByWorkload = groupToMap(this.pods, ({ key }) => this.getWorkload(key))
+    const podsByWorkload = Map.groupBy(this.pods, ({ key }) => this.getWorkload(key))
     for (const { key, object } of workloads) {
       if (isAddon(object)) continue
       const pods = podsByWorkload.get(key)?.map((pod) => pod.object) ?? []

@@ -1,6 +1,6 @@
 /** The objects of a trace at one step, as a tree of namespaces, owners and dependents. */
 
-import { groupBy, groupToMap } from '#actor-model/base/collections'
+import { groupBy } from '#actor-model/base/collections'
 import { getTableColumns } from '#api/printers/columns'
 import { buildTableRow } from '#api/printers/rows'
 import { compareStrings } from '#base/collections/compare'
@@ -47,7 +47,7 @@ export function buildOwnershipTree(trace: ClusterTrace, step: number): Ownership
     const owner = ownerReferences.find(({ controller }) => controller) ?? ownerReferences[0]
     return owner && byUid.get(owner.uid)
   }
-  const dependents = groupToMap(revisions, findOwner)
+  const dependents = Map.groupBy(revisions, findOwner)
   const placed = new Set<ObjectRevision>()
   const toNodes = (revision: ObjectRevision): OwnershipNode[] => {
     if (placed.has(revision)) return []

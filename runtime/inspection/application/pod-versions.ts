@@ -4,7 +4,7 @@
  * revision, and a rollback changes the revision. Start with `findPodVersion`. See docs/reference/inspection.md.
  */
 
-import { groupBy, groupToMap } from '#actor-model/base/collections'
+import { groupBy } from '#actor-model/base/collections'
 import { compareStrings } from '#base/collections/compare'
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, ReplicaSet } from '#protocol/objects'
@@ -72,7 +72,7 @@ function assignVersions(trace: ClusterTrace, known?: Map<string, TracedPod[]>): 
     if (templates.length === 1) continue
     for (const pod of siblings) pod.version = formatVersion(findIndex(pod))
   }
-  return groupToMap(pods, ({ key }) => key)
+  return Map.groupBy(pods, ({ key }) => key)
 }
 
 /**

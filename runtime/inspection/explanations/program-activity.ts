@@ -1,6 +1,5 @@
 /** Lists what the user's programs sent, received and logged around the faults of a failed run. It claims no cause. */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { describeFault } from '#runtime/faults/kinds'
 import { type FaultState, nameChosenPods } from '#runtime/faults/schedule'
@@ -65,7 +64,7 @@ export function describeProgramActivity(
 
 /** Leaves out what the test has sent or received again and again. The failed condition already says what it read. */
 function omitPolls(calls: readonly Row[]): Row[] {
-  const byText = groupToMap(calls, ({ text }) => text)
+  const byText = Map.groupBy(calls, ({ text }) => text)
   const isRepeated = ({ text }: Row): boolean => (byText.get(text)?.length ?? 0) >= MIN_POLLS
   return calls.filter((row) => !(row.lanes.includes(TEST_CLIENT.lane) && isRepeated(row)))
 }

@@ -1,6 +1,5 @@
 /** What a trace says about an actor besides its steps. */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { isPlumbing } from '#machines/components'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
 import type { TracedActor } from '../trace/trace.ts'
@@ -14,7 +13,7 @@ export function endsActor(operation: ExternalOperation, { process, host }: Trace
 }
 
 export function addOpenStreams(actors: readonly TracedActor[], { streams: openStreams }: ActorSystem): TracedActor[] {
-  const streamsByClient = groupToMap([...openStreams.values()], ({ client }) => String(client))
+  const streamsByClient = Map.groupBy([...openStreams.values()], ({ client }) => String(client))
   return actors.map((actor) => {
     const streams = streamsByClient
       .get(actor.address)

@@ -6,7 +6,7 @@
  * `3 running, 1 mounting`.
  */
 
-import { groupBy, groupToMap } from '#actor-model/base/collections'
+import { groupBy } from '#actor-model/base/collections'
 import { type ComponentPart, findComponentOfActor, isPlumbing } from '#machines/components'
 import type { StatesAroundChange } from '#runtime/diagrams/statechart/latest-pass'
 import { listInitialStatePaths, type Statechart } from '#runtime/diagrams/statechart/model'
@@ -198,7 +198,7 @@ const indexFailedClients = memoizeByTrace(({ steps, actors }) => {
   const clients = new Set(steps.filter(({ requestOutcome }) => requestOutcome === 'failed').map(({ actor }) => actor))
   const parts = [...clients].filter((id) => !isPlumbing(actors[id]?.machine ?? ''))
   const findBox = (id: number) => actors[id] && getBoxAddress(actors[id])
-  return groupToMap(parts, findBox)
+  return Map.groupBy(parts, findBox)
 })
 
 /** Whether the latest request of any running part of a process has failed. */

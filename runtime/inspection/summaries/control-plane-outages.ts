@@ -1,6 +1,5 @@
 /** What the control plane lacks, in the words of a report. These are facts about a run, and need not be causes. */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { ClusterTrace } from '../trace/trace.ts'
 import { getComponentStatus, getLeadership, isElected, isInstalled, listStatusSteps } from './component-status.ts'
@@ -23,7 +22,7 @@ const listControlPlaneProcesses = (trace: ClusterTrace): TracedProcess[] =>
 function listOutages(trace: ClusterTrace, step: number): ProgramOutage[] {
   const installed = listControlPlaneProcesses(trace).filter((process) => isInstalled(trace, process, step))
   const outages: ProgramOutage[] = []
-  for (const [program, replicas] of groupToMap(installed, (process) => process.program)) {
+  for (const [program, replicas] of Map.groupBy(installed, (process) => process.program)) {
     const outage =
       program === API_SERVER ? findApiServerOutage(trace, replicas, step) : findLeaderOutage(trace, program, step)
     if (outage !== undefined) outages.push(outage)

@@ -4,7 +4,6 @@
  * Plumbing means supporting processes, such as CoreDNS and the network plugin.
  */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { COMPONENTS, findComponentOfMachine } from '#machines/components'
 import { APPLICATION_LOAD_BALANCER_ADDRESS } from '#protocol/router'
 import { memoizeByTrace } from '../trace/memoize.ts'
@@ -113,7 +112,7 @@ export const listProcesses = memoizeByTrace((trace): readonly TracedProcess[] =>
   return [...processes.values()].sort((a, b) => getRank(a) - getRank(b) || compareNumberedNames(a.address, b.address))
 })
 
-const indexReplicas = memoizeByTrace((trace) => groupToMap(listProcesses(trace), ({ program }) => program))
+const indexReplicas = memoizeByTrace((trace) => Map.groupBy(listProcesses(trace), ({ program }) => program))
 
 export const listReplicas = (trace: ClusterTrace, program: string): readonly TracedProcess[] =>
   indexReplicas(trace).get(program) ?? []

@@ -6,7 +6,7 @@
  * workload that does not start. Start with `compareWithBaseline`.
  */
 
-import { groupBy, groupToMap, uniqueBy } from '#actor-model/base/collections'
+import { groupBy, uniqueBy } from '#actor-model/base/collections'
 import { compareStrings } from '#base/collections/compare'
 import type { ExperimentName, ResolvedCheckSettings } from '#runtime/cluster/config/check-settings'
 import type { Task } from '#runtime/testing/engine/task'
@@ -72,7 +72,7 @@ const toEntry = ({ run, violation }: Occurrence, { redact }: BaselineOptions): A
  * cause, so an entry holds for all of them. `unexplained` names no cause, and would hide any harm.
  */
 function createEntryMatcher({ warnings }: Baseline, options: BaselineOptions) {
-  const entriesByKey = groupToMap(warnings, getWarningKey)
+  const entriesByKey = Map.groupBy(warnings, getWarningKey)
   return (occurrence: Occurrence): AcceptedWarning[] => {
     const { run, violation } = occurrence
     // A Secret that is added later can have a value that the entry has always contained.

@@ -5,7 +5,7 @@
  */
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { groupBy, groupToMap } from '#actor-model/base/collections'
+import { groupBy } from '#actor-model/base/collections'
 import { isPlumbing } from '#machines/components'
 import { shortenAddress } from '#runtime/inspection/recording/labels'
 import { findLastWorker } from '#runtime/inspection/summaries/component-state'
@@ -92,7 +92,7 @@ export function ActorTree(props: PanelProps) {
     parent: '',
     name,
   }))
-  const children = groupToMap([...hosts, ...(trace.isCluster ? foldPlumbing(actors) : actors)], ({ parent }) => parent)
+  const children = Map.groupBy([...hosts, ...(trace.isCluster ? foldPlumbing(actors) : actors)], ({ parent }) => parent)
   const containsSelection = (parent: string): boolean =>
     (children.get(parent) ?? []).some(({ address }) => address === selection.actor || containsSelection(address))
   const isOpen = (address: string) =>

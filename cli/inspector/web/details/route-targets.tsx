@@ -4,7 +4,6 @@
  */
 
 import { useMemo } from 'preact/hooks'
-import { groupToMap } from '#actor-model/base/collections'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { shortenGeneratedNames } from '#runtime/inspection/pictures/rows/names'
 import { skipOpeningSteps } from '#runtime/inspection/summaries/processes'
@@ -29,7 +28,7 @@ export function RouteTargets({ trace, step, selection, select }: PanelProps) {
   if (targets.length === 0) return null
   return (
     <section class="scroll fault-facts" aria-label="Targets at this time">
-      {[...groupToMap(targets, ({ route }) => route)].map(([route, ofRoute]) => (
+      {[...Map.groupBy(targets, ({ route }) => route)].map(([route, ofRoute]) => (
         <>
           <h4 class="wrap">Targets of {route}</h4>
           {ofRoute.map(({ address, name, state, untilMs, failedChecks }) => (

@@ -3,7 +3,7 @@
  * conditions that can end each active state.
  */
 
-import { groupBy, groupToMap } from '#actor-model/base/collections'
+import { groupBy } from '#actor-model/base/collections'
 import { findStateExits, isUnguarded } from '#runtime/diagrams/statechart/exits'
 import { formatTransitionLabel, type Statechart, type StatechartTransition } from '#runtime/diagrams/statechart/model'
 import { type StatechartView, shorten } from '#runtime/diagrams/statechart/view'
@@ -28,7 +28,7 @@ const formatWithTargets = (transitions: readonly StatechartTransition[]): string
 
 /** Events that end the state under the same guard share a phrase, such as `on MsgVote, MsgApp if term is higher`. */
 function describeEvents(exits: readonly StatechartTransition[]): Phrase[] {
-  const events = [...groupToMap(exits, ({ trigger }) => trigger)].map(([trigger, transitions]) => {
+  const events = [...Map.groupBy(exits, ({ trigger }) => trigger)].map(([trigger, transitions]) => {
     const guards = new Set(transitions.map(({ guard }) => guard))
     let condition = guards.size === 1 ? ` if ${transitions[0]?.guard}` : ' in some cases'
     if (transitions.some(isUnguarded)) condition = ''

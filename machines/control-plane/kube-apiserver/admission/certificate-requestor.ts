@@ -2,7 +2,6 @@
  * Overwrites the requestor fields of a new CertificateSigningRequest with the authenticated user (`PrepareForCreate` in
  * certificates/certificates/strategy.go).
  */
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject } from '#protocol/objects'
 import { isCreateRequestFor, type MutatingAdmissionPlugin } from './plugin.ts'
 
@@ -16,7 +15,7 @@ export const setCsrRequestor: MutatingAdmissionPlugin = (attempt, object) => {
     ...(uid === undefined ? {} : { uid }),
     ...(extra === undefined ? {} : { extra }),
   }
-  return shallowMerge(object, { spec: shallowMerge(withoutRequestor(spec), requestor) })
+  return { ...object, spec: { ...withoutRequestor(spec), ...requestor } }
 }
 
 function withoutRequestor(spec: object): object {

@@ -4,7 +4,6 @@
 
 import { specifiesStorageClass } from '#api/storage/binding'
 import { findDefaultStorageClass } from '#api/storage/default-class'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { PersistentVolumeClaim } from '#protocol/objects'
 import { getResourceCache } from '../watch-cache/watch-cache.ts'
 import { isCreateRequestFor, type MutatingAdmissionPlugin } from './plugin.ts'
@@ -16,5 +15,5 @@ export const defaultStorageClassPlugin: MutatingAdmissionPlugin = (attempt, obje
   const defaultClass = findDefaultStorageClass(getResourceCache(attempt.cache, 'storageclasses.storage.k8s.io').objects)
   return defaultClass === undefined
     ? object
-    : shallowMerge(object, { spec: shallowMerge(claim.spec ?? {}, { storageClassName: defaultClass.metadata.name }) })
+    : { ...object, spec: { ...claim.spec, storageClassName: defaultClass.metadata.name } }
 }

@@ -2,7 +2,6 @@
  * The DefaultTolerationSeconds admission plugin: by default, Pods tolerate a not-ready or unreachable node for five
  * minutes.
  */
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { core, Pod } from '#protocol/objects'
 import type { MutatingAdmissionPlugin } from './plugin.ts'
 
@@ -32,7 +31,7 @@ function withDefaultTolerations(pod: Pod): Pod {
     existing.length === 0 && missing.length === TAINT_KEYS.length
       ? DEFAULT_TOLERATIONS
       : [...existing, ...missing.map(createToleration)]
-  return shallowMerge(pod, { spec: shallowMerge(pod.spec, { tolerations: tolerations as core.Toleration[] }) })
+  return { ...pod, spec: { ...pod.spec, tolerations: tolerations as core.Toleration[] } }
 }
 
 const tolerates = ({ key, effect }: core.Toleration, taint: string): boolean =>

@@ -5,7 +5,6 @@
 
 import type { LimitRange, LimitRangeItem } from '#api/validation/core/limit-ranges'
 import { getOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject, core, Pod } from '#protocol/objects'
 import type { RegistryWriteAttempt } from '../registry/attempt.ts'
 import { getResourceCache } from '../watch-cache/watch-cache.ts'
@@ -65,10 +64,11 @@ function mergePodResourceRequirements(pod: Pod, { spec }: LimitRange): Pod {
     [LIMIT_RANGER_ANNOTATION]: `LimitRanger plugin set: ${notes.join('; ')}`,
   }
   const specChanges = initContainers.length === 0 ? { containers } : { containers, initContainers }
-  return shallowMerge(pod, {
-    metadata: shallowMerge(pod.metadata, { annotations }),
-    spec: shallowMerge(pod.spec, specChanges),
-  }) as Pod
+  return {
+    ...pod,
+    metadata: { ...pod.metadata, annotations },
+    spec: { ...pod.spec, ...specChanges },
+  } as Pod
 }
 const LIMIT_RANGER_ANNOTATION = 'kubernetes.io/limit-ranger'
 
@@ -97,12 +97,12 @@ function mergeContainerResources(
     )
     const names = Object.keys(added).sort()
     if (names.length === 0) continue
-    resources = shallowMerge(resources, { [field]: { ...specified, ...added } })
+    resources = { ...resources, [field]: { ...specified, ...added } }
     notes.push(
       `${names.join(', ')} ${field === 'requests' ? 'request' : 'limit'} for ${containerType} ${container.name}`,
     )
   }
-  return resources === container.resources ? container : shallowMerge(container, { resources })
+  return resources === container.resources ? container : { ...container, resources }
 }
 const DEFAULTED_FIELDS = [
   ['requests', 'defaultRequest'],

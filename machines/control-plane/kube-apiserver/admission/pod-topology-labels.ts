@@ -1,6 +1,5 @@
 /** Copies a node's zone and region labels to the pods assigned to it (plugin/pkg/admission/podtopologylabels). */
 import { isEnabled } from '#api/versions/features'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { core, Pod } from '#protocol/objects'
 import { getResourceCache } from '../watch-cache/watch-cache.ts'
 import { isCreateRequestFor, type MutatingAdmissionPlugin } from './plugin.ts'
@@ -17,5 +16,5 @@ export const podTopologyLabelsPlugin: MutatingAdmissionPlugin = (attempt, object
   const copied = Object.entries(nodeLabels).filter(([key]) => TOPOLOGY_LABELS.includes(key))
   if (copied.length === 0) return object
   const labels = { ...object.metadata.labels, ...Object.fromEntries(copied) }
-  return shallowMerge(object, { metadata: shallowMerge(object.metadata, { labels }) })
+  return { ...object, metadata: { ...object.metadata, labels } }
 }

@@ -4,7 +4,6 @@
 
 import { SYSTEM_PRIORITIES } from '#api/validation/scheduling/priority-classes'
 import { getOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject, Pod, scheduling } from '#protocol/objects'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 import {
@@ -44,7 +43,7 @@ export const priorityAdmissionPlugin: MutatingAdmissionPlugin = (attempt, object
   }
   const priorityFields = { priority: value, preemptionPolicy }
   const specChanges = name === '' ? priorityFields : { priorityClassName: name, ...priorityFields }
-  return shallowMerge(pod, { spec: shallowMerge(pod.spec, specChanges) }) as Pod
+  return { ...pod, spec: { ...pod.spec, ...specChanges } } as Pod
 }
 
 /** An update that omits the computed fields keeps them. */

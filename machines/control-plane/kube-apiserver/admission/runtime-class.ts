@@ -4,7 +4,6 @@
 
 import { areResourceListsEqual, type ResourceList } from '#api/quota/resource-list'
 import { getOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject, Pod, runtimes } from '#protocol/objects'
 import type { RegistryWriteAttempt, WriteRejection } from '../registry/attempt.ts'
 import { getResourceCache } from '../watch-cache/watch-cache.ts'
@@ -55,7 +54,7 @@ function applyRuntimeClass(
       ? {}
       : { tolerations: mergeTolerations(pod.spec.tolerations ?? [], scheduling.tolerations) }),
   }
-  return shallowMerge(pod, { spec: shallowMerge(pod.spec, specChanges) }) as Pod
+  return { ...pod, spec: { ...pod.spec, ...specChanges } } as Pod
 }
 const UNEXPECTED_OVERHEAD_MESSAGE = 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead'
 const OVERHEAD_MISMATCH_MESSAGE = "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead"

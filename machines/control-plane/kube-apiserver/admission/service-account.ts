@@ -3,7 +3,6 @@
 import { deriveRandom } from '#actor-model/contract'
 import { generateNameSuffix } from '#api/meta/names'
 import { deepFreeze } from '#base/collections/deep-freeze'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { core, Pod, ServiceAccount } from '#protocol/objects'
 import { type RegistryWriteAttempt, rejectWrite } from '../registry/attempt.ts'
 import { newForbidden } from '../statuses.ts'
@@ -31,7 +30,7 @@ export const serviceAccountPlugin: MutatingAdmissionPlugin = (attempt, object) =
   }
   const identity = buildIdentityFields(pod, name, account as ServiceAccount)
   const token = mountServiceAccountToken(attempt, pod, account as ServiceAccount)
-  return shallowMerge(pod, { spec: shallowMerge(pod.spec, shallowMerge(identity, token)) })
+  return { ...pod, spec: { ...pod.spec, ...identity, ...token } }
 }
 
 function buildIdentityFields({ spec }: Pod, name: string, account: ServiceAccount): Partial<core.PodSpec> {
@@ -78,9 +77,10 @@ function addTokenMounts(containers: readonly core.Container[], name: string): re
     const mounts = container.volumeMounts ?? []
     if (mounts.find(({ mountPath }) => mountPath === TOKEN_MOUNT_PATH) !== undefined) return container
     mounted = true
-    return shallowMerge(container, {
+    return {
+      ...container,
       volumeMounts: [...mounts, { name, readOnly: true, mountPath: TOKEN_MOUNT_PATH }],
-    })
+    }
   })
   return [updatedContainers, mounted]
 }

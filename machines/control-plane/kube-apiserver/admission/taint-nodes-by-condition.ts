@@ -1,5 +1,4 @@
 /** Adds the not-ready taint to new Nodes (plugin/pkg/admission/nodetaint). */
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { Node } from '#protocol/objects'
 import { isCreateRequestFor, type MutatingAdmissionPlugin } from './plugin.ts'
 
@@ -10,5 +9,5 @@ export const taintNodesByConditionPlugin: MutatingAdmissionPlugin = (attempt, ob
   const node = object as Node
   const taints = node.spec?.taints ?? []
   if (taints.some(({ key, effect }) => key === NOT_READY_TAINT.key && effect === NOT_READY_TAINT.effect)) return object
-  return shallowMerge(node, { spec: shallowMerge(node.spec ?? {}, { taints: [...taints, NOT_READY_TAINT] }) })
+  return { ...node, spec: { ...node.spec, taints: [...taints, NOT_READY_TAINT] } }
 }

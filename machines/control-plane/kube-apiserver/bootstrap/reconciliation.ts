@@ -4,7 +4,6 @@
  */
 
 import { semanticEqual } from '#base/collections/equality'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject, rbac } from '#protocol/objects'
 import { findUncoveredRbacRules } from '../rbac/coverage.ts'
 
@@ -33,10 +32,11 @@ export function reconcileBootstrapObject(group: string, stored: ApiObject, desir
       ? {}
       : { annotations: { ...desired.metadata.annotations, ...annotations } }),
   }
-  const result = shallowMerge(stored, {
+  const result = {
+    ...stored,
     ...reconcile(stored, desired),
-    metadata: shallowMerge(stored.metadata, mergedMetadata),
-  }) as ApiObject
+    metadata: { ...stored.metadata, ...mergedMetadata },
+  } as ApiObject
   return semanticEqual(result, stored) ? undefined : result
 }
 

@@ -2,7 +2,6 @@
 
 import { generateUid } from '#api/meta/names'
 import { deepFreeze } from '#base/collections/deep-freeze'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { TxnRequest } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
@@ -35,9 +34,7 @@ export const computeBootstrapWrites = (
     if (corrected === undefined) return []
     const generation = computeNextGeneration(corrected, stored, resourceInfo)
     const withGeneration =
-      generation === undefined
-        ? corrected
-        : shallowMerge(corrected, { metadata: shallowMerge(corrected.metadata, { generation }) })
+      generation === undefined ? corrected : { ...corrected, metadata: { ...corrected.metadata, generation } }
     return buildOptimisticPut(
       key,
       Number(stored.metadata.resourceVersion),
@@ -52,10 +49,10 @@ function prepareNewObject(
 ): ApiObject {
   const strategy = getRegistryStrategy(resourceInfo)
   const identity = { uid: generateUid(seed, resourceInfo.name, path, at), creationTimestamp: formatRfc3339(at) }
-  const metadata = shallowMerge(object.metadata, strategy.hasGeneration ? { ...identity, generation: 1 } : identity)
-  const prepared = strategy.prepareForCreate(shallowMerge(object, { metadata }) as ApiObject)
+  const metadata = { ...object.metadata, ...(strategy.hasGeneration ? { ...identity, generation: 1 } : identity) }
+  const prepared = strategy.prepareForCreate({ ...object, metadata } as ApiObject)
   if (resourceInfo.kind === 'FlowSchema')
-    return deepFreeze(shallowMerge(prepared, buildFlowSchemaStatus(prepared as FlowSchema, at)))
+    return deepFreeze({ ...prepared, ...buildFlowSchemaStatus(prepared as FlowSchema, at) })
   return deepFreeze(resourceInfo.kind === 'ServiceCIDR' ? markServiceCidrReady(prepared, at) : prepared)
 }
 

@@ -3,7 +3,7 @@
 import { deriveRandom } from '#actor-model/contract'
 import { generateObjectName, generateUid } from '#api/meta/names'
 import { deepFreeze } from '#base/collections/deep-freeze'
-import { type Mutable, shallowMerge } from '#base/collections/shallow-merge'
+import type { Mutable } from '#base/collections/mutable'
 import { formatRfc3339 } from '#base/time/time'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
 import { newInternalError } from '../statuses.ts'
@@ -73,7 +73,7 @@ function fillSystemFields(attempt: RegistryWriteAttempt, object: ApiObject): Api
   metadata.uid = uid
   metadata.creationTimestamp = formatRfc3339(at)
   if (getRegistryStrategy(resourceInfo).hasGeneration) metadata.generation = 1
-  return shallowMerge(object, { metadata })
+  return { ...object, metadata }
 }
 
 /**

@@ -5,7 +5,6 @@ import { applyDefaults } from '#api/defaults/defaults'
 import { decodeObject } from '#api/schema/decoding'
 import { omitNestedFields } from '#api/schema/omit-fields'
 import type { ResourceInfo } from '#api/schema/schema'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { NAMESPACE_MISMATCH_MESSAGE, newBadRequest } from '../statuses.ts'
@@ -61,7 +60,7 @@ function withTypeAndMetadata(object: Partial<ApiObject>, metadata: ApiObject['me
   // Validation, not decoding, reports a custom resource with the wrong kind.
   const kind = resourceInfo.custom === true ? (object.kind as string) : resourceInfo.kind
   const isComplete = object.metadata === metadata && object.kind === kind && object.apiVersion === apiVersion
-  return (isComplete ? object : shallowMerge(object, { apiVersion, kind, metadata })) as ApiObject
+  return (isComplete ? object : { ...object, apiVersion, kind, metadata }) as ApiObject
 }
 
 /** Sets the namespace from the request URL, or clears that of a cluster-scoped object. */
@@ -72,7 +71,7 @@ function withRequestNamespace(
 ): ApiObject['metadata'] {
   if (!resourceInfo.namespaced) return omitNestedFields({ metadata }, 'metadata', 'namespace').metadata
   const namespace = request.namespace ?? 'default'
-  return namespace === metadata.namespace ? metadata : shallowMerge(metadata, { namespace })
+  return namespace === metadata.namespace ? metadata : { ...metadata, namespace }
 }
 
 const newDecodeError = ({ kind, version }: ResourceInfo, error: string) =>

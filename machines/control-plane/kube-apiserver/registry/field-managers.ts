@@ -1,7 +1,6 @@
 /** Maintains `metadata.managedFields`. Only objects that an external client created or applied are tracked. */
 import { convertToRequestedVersion, getRequestedResourceInfo } from '#api/conversion/index'
 import { omitFields } from '#api/schema/omit-fields'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiRequest, UserInfo } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
@@ -17,9 +16,10 @@ export const getManagedFields = (object: Partial<ApiObject> | undefined): Manage
 
 export function withManagedFields(object: ApiObject, managers: Managers): ApiObject {
   const { managedFields: _, ...metadata } = object.metadata
-  return shallowMerge(object, {
+  return {
+    ...object,
     metadata: managers.length === 0 ? metadata : { ...metadata, managedFields: managers as never },
-  })
+  }
 }
 
 /**

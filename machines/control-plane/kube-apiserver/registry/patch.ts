@@ -12,7 +12,6 @@ import { omitNestedFields } from '#api/schema/omit-fields'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findUnstructuredConversionError, wrapIntegers } from '#api/schema/unstructured-error'
 import { isRecord } from '#base/collections/records'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatGoValue, quoteGoString } from '#base/encoding/go-format'
 import type { ApiRequest, PatchType, Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
@@ -77,9 +76,7 @@ export function getUnknownFieldWarnings(
 /** Restores the namespace, or its absence (`rest.EnsureObjectNamespaceMatchesRequestNamespace`). */
 function restoreNamespace({ metadata: { namespace } }: ApiObject, object: ApiObject): ApiObject {
   if (namespace === undefined) return omitNestedFields(object, 'metadata', 'namespace')
-  return namespace === object.metadata.namespace
-    ? object
-    : shallowMerge(object, { metadata: shallowMerge(object.metadata, { namespace }) })
+  return namespace === object.metadata.namespace ? object : { ...object, metadata: { ...object.metadata, namespace } }
 }
 
 /** Decodes the patched document. A strategic merge patch cannot change its kind or apiVersion. */

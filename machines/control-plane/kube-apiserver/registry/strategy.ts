@@ -5,7 +5,6 @@ import type { ResourceInfo } from '#api/schema/schema'
 import { isEnabled } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { WORKLOAD_LOAD_ANNOTATION } from '#protocol/metrics'
 import type { ApiObject, ObjectMeta, Pod, ResourceName } from '#protocol/objects'
 import { getManagedFields, withManagedFields } from './field-managers.ts'
@@ -71,7 +70,7 @@ function createDefaultStrategy(resourceInfo: ResourceInfo): RegistryStrategy {
 function withStatus(object: ApiObject, status: unknown, resourceInfo: ResourceInfo): ApiObject {
   const { status: _, ...rest } = object as ObjectWithSpecAndStatus
   if (status === undefined && resourceInfo.custom === true) return rest as ApiObject
-  return shallowMerge(rest, { status: status ?? {} }) as ApiObject
+  return { ...rest, status: status ?? {} } as ApiObject
 }
 
 /** A status update cannot change the spec or, for some kinds, parts of the metadata. For a custom resource it changes nothing else. */
@@ -87,7 +86,7 @@ function prepareStatusUpdate(
     next.metadata,
   )
   if (metadata === next.metadata && next.spec === previous.spec) return next
-  return shallowMerge(next, { metadata, ...(previous.spec === undefined ? {} : { spec: previous.spec }) }) as ApiObject
+  return { ...next, metadata, ...(previous.spec === undefined ? {} : { spec: previous.spec }) } as ApiObject
 }
 function restoreField(next: ObjectMeta, previous: ObjectMeta, field: keyof ObjectMeta): ObjectMeta {
   if (next[field] === previous[field]) return next
@@ -249,9 +248,10 @@ const STRATEGY_OVERRIDES: Readonly<Record<ResourceName, Partial<RegistryStrategy
       const gated = buildSchedulingGatedCondition(object as Pod)
       const conditions = gated === undefined ? {} : { conditions: [gated] }
       const status = { phase: 'Pending', qosClass: computePodQosClass(object as Pod), ...conditions }
-      return shallowMerge(applyAffinityLabelKeys(normalizeGracePeriod(object as Pod)), {
+      return {
+        ...applyAffinityLabelKeys(normalizeGracePeriod(object as Pod)),
         status,
-      }) as ApiObject
+      } as ApiObject
     },
   },
   namespaces: namespaceStrategy,
@@ -262,7 +262,8 @@ const STRATEGY_OVERRIDES: Readonly<Record<ResourceName, Partial<RegistryStrategy
   /** A CSR's spec is immutable, and its status changes only through subresources. */
   'certificatesigningrequests.certificates.k8s.io': {
     prepareForUpdate: (next, previous) =>
-      shallowMerge(next, {
+      ({
+        ...next,
         spec: (previous as ObjectWithSpecAndStatus).spec,
         status: (previous as ObjectWithSpecAndStatus).status,
       }) as ApiObject,

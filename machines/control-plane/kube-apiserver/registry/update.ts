@@ -2,7 +2,7 @@
 
 import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
-import { type Mutable, shallowMerge } from '#base/collections/shallow-merge'
+import type { Mutable } from '#base/collections/mutable'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { newConflict, newInternalError } from '../statuses.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
@@ -89,7 +89,7 @@ export function computeUpdateOutcome(
       ? current.metadata.generation
       : computeNextGeneration(prepared, current, resourceInfo)
   const metadata = preserveSystemFields(prepared, current, generation)
-  const withMetadata = metadata === prepared.metadata ? prepared : shallowMerge(prepared, { metadata })
+  const withMetadata = metadata === prepared.metadata ? prepared : { ...prepared, metadata }
   const object = trackClientChanges(attempt, next, withMetadata, current)
   const rejection = rejectInvalidUpdate(attempt, object, current)
   if (rejection !== undefined) return rejection
@@ -132,7 +132,7 @@ const withoutManagerTimes = (object: ApiObject): ApiObject =>
 /** Upstream assigns ownership before it discards the request's metadata changes, and exempts only the spec. */
 function trackCustomStatusUpdate(attempt: RegistryWriteAttempt, next: ApiObject, current: ApiObject) {
   const { spec } = current as { readonly spec?: unknown }
-  return getManagedFields(trackManagedFieldsOnUpdate(attempt, shallowMerge(next, { spec }), current)) ?? []
+  return getManagedFields(trackManagedFieldsOnUpdate(attempt, { ...next, spec } as ApiObject, current)) ?? []
 }
 
 /**

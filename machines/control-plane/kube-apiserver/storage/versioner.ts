@@ -1,7 +1,6 @@
 /** Objects are stored as frozen JSON without a resourceVersion, which is set from the etcd revision on read. */
 
 import { deepFreeze } from '#base/collections/deep-freeze'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject } from '#protocol/objects'
 
 /**
@@ -12,8 +11,8 @@ export function withResourceVersion(value: ApiObject, revision: number): ApiObje
   const resourceVersion = String(revision)
   const cached = versionedObjects.get(value)
   if (cached?.metadata.resourceVersion === resourceVersion) return cached
-  const metadata = Object.freeze(shallowMerge(value.metadata, { resourceVersion }))
-  const object = Object.freeze(shallowMerge(value, { metadata }))
+  const metadata = Object.freeze({ ...value.metadata, resourceVersion })
+  const object = Object.freeze({ ...value, metadata })
   versionedObjects.set(value, object)
   recentMetadata[revision % recentMetadata.length] = { read: metadata, stored: value.metadata }
   return object
@@ -32,7 +31,7 @@ const recentMetadata = Array.from<{ readonly read: Metadata; readonly stored: Me
 export function withoutResourceVersion(object: ApiObject): ApiObject {
   const { metadata } = object
   if (metadata.resourceVersion === undefined) return deepFreeze(object)
-  return deepFreeze(shallowMerge(object, { metadata: toStoredMetadata(metadata) }))
+  return deepFreeze({ ...object, metadata: toStoredMetadata(metadata) })
 }
 
 /** Reuses the stored metadata object when a write left the metadata unchanged, as most writes do. */

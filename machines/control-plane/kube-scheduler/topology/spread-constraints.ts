@@ -3,7 +3,6 @@
 import { findUntoleratedTaint } from '#api/scheduling/tolerations'
 import { isEmptyLabelSelector, type Labels, matchesLabelSelector, NO_LABELS } from '#api/selectors/selector'
 import { getOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { core, LabelSelector, Node, Pod } from '#protocol/objects'
 import type { SchedulerSnapshot } from '../cache/cache.ts'
 import type { PodInfo } from '../cache/pod-info.ts'
@@ -153,9 +152,10 @@ function intersectSelectors(a: LabelSelector, b: LabelSelector): LabelSelector {
     operator: 'In',
     values: [value],
   }))
-  return shallowMerge(a, {
+  return {
+    ...a,
     matchExpressions: [...(a.matchExpressions ?? []), ...requirements, ...(b.matchExpressions ?? [])],
-  })
+  }
 }
 
 /** Checks a node against the constraint's `nodeAffinityPolicy` and `nodeTaintsPolicy`. */

@@ -5,7 +5,6 @@ import { toleratesTaint } from '#api/scheduling/tolerations'
 import { matchesNodeSelectorAndAffinity } from '#api/selectors/selector'
 import { type Features, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { PodAdmissionRejection } from '#protocol/kubelet'
 import type { core, Node, Pod } from '#protocol/objects'
 import { isStaticPod } from '#protocol/static-pods'
@@ -61,7 +60,7 @@ export function computePodResourceUsage({ spec }: Pod): PodResourceUsage {
   const overheadAmounts = Object.fromEntries(
     Object.keys(overhead).map((name) => [name, parseAmount(name, getOwnProperty(overhead, name))]),
   )
-  return { amounts: shallowMerge(addAmounts(amounts, overheadAmounts), { pods: 1 }), ports: getHostPorts(spec) }
+  return { amounts: { ...addAmounts(amounts, overheadAmounts), pods: 1 }, ports: getHostPorts(spec) }
 }
 
 const getHostPorts = ({ containers, initContainers = [] }: core.PodSpec): string[] =>

@@ -4,7 +4,6 @@ import { parseQuantityValue } from '#api/meta/quantity'
 import { type Features, isEnabled } from '#api/versions/features'
 import { getGitVersion } from '#api/versions/releases'
 import { compareStrings } from '#base/collections/compare'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import { PROVIDED_NODE_IP_ANNOTATION } from '#protocol/cloud'
 import { CONTAINER_RUNTIMES, parseRuntimeName } from '#protocol/container-runtimes'
@@ -103,10 +102,11 @@ export function buildNodeConditions(
   return [...pressureConditions, buildReadyCondition(problems)].map((condition) => {
     const old = previous.find(({ type }) => type === condition.type)
     const unchanged = old?.status === condition.status && old.lastTransitionTime !== undefined
-    return shallowMerge(condition, {
+    return {
+      ...condition,
       lastHeartbeatTime: now,
       lastTransitionTime: unchanged ? (old.lastTransitionTime as string) : now,
-    })
+    }
   })
 }
 

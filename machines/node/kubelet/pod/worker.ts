@@ -5,7 +5,6 @@ import { observePodGeneration } from '#api/meta/conditions'
 import { isResizeCondition } from '#api/scheduling/pod-resize'
 import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { parseTime } from '#base/time/time'
 import type { RecordEventMessage } from '#protocol/cache'
 import { parseRuntimeName } from '#protocol/container-runtimes'
@@ -189,7 +188,7 @@ export const recordPodEvent = (
     involvedObject:
       container === undefined
         ? toObjectReference(pod)
-        : shallowMerge(toObjectReference(pod), { fieldPath: getContainerFieldPath(pod, container) }),
+        : { ...toObjectReference(pod), fieldPath: getContainerFieldPath(pod, container) },
     kind,
     reason,
     message,

@@ -6,7 +6,6 @@
 import { isStatusConditionTrue } from '#api/meta/conditions'
 import { compareStrings } from '#base/collections/compare'
 import { getOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { encodeUtf8 } from '#base/encoding/base64'
 import { formatRfc3339 } from '#base/time/time'
 import type { ContainerResources, ContainerStatus } from '#protocol/cri'
@@ -117,11 +116,12 @@ function buildMissingStatus(
   if (old?.state?.terminated !== undefined) return old
   const reason = (pod.spec.initContainers ?? []).length > 0 ? 'PodInitializing' : 'ContainerCreating'
   const lost = old?.state?.running !== undefined
-  return shallowMerge(buildDefaultStatus(container), {
+  return {
+    ...buildDefaultStatus(container),
     restartCount: (old?.restartCount ?? 0) + (lost && !isTerminating(pod) ? 1 : 0),
     lastState: lost ? { terminated: STATUS_UNKNOWN_STATE } : (old?.lastState ?? {}),
     state: { waiting: { reason } },
-  })
+  }
 }
 const STATUS_UNKNOWN_STATE: core.ContainerStateTerminated = {
   exitCode: 137,
@@ -158,14 +158,15 @@ function convertRuntimeStatus(
   { pod, runtime = 'containerd' }: ContainerStatusInputs,
 ): core.ContainerStatus {
   const [current, previous] = instances as [ContainerStatus, ContainerStatus?]
-  return shallowMerge(buildDefaultStatus(container), {
+  return {
+    ...buildDefaultStatus(container),
     containerID: `${runtime}://${current.id}`,
     image: current.image,
     imageID: current.imageRef,
     restartCount: current.metadata.attempt,
     lastState: previous === undefined ? {} : toContainerState(pod, container, previous, runtime),
     state: toContainerState(pod, container, current, runtime),
-  })
+  }
 }
 
 function toContainerState(

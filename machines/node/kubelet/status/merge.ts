@@ -4,7 +4,6 @@
  */
 
 import { deepEqual } from '#base/collections/equality'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { core } from '#protocol/objects'
 import { isKubeletOwnedCondition } from './conditions.ts'
 import { isPodPhaseTerminal } from './phase.ts'
@@ -74,5 +73,5 @@ function nullRemovedFields(condition: core.PodCondition, before: readonly core.P
   const removedFields = (['reason', 'message'] as const).filter(
     (field) => old?.[field] !== undefined && condition[field] === undefined,
   )
-  return shallowMerge(condition, Object.fromEntries(removedFields.map((field) => [field, null])))
+  return { ...condition, ...Object.fromEntries(removedFields.map((field) => [field, null])) }
 }

@@ -2,7 +2,6 @@
 
 import { findStatusCondition } from '#api/meta/conditions'
 import { couldAllContainersRestart } from '#api/meta/restart-policy'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { KillPodRequest } from '#protocol/node-pressure'
 import type { core, Pod } from '#protocol/objects'
@@ -141,7 +140,7 @@ function getPodIPs({ pod, old, running, hostIP }: PodStatusInputs): Pick<core.Po
  */
 function withPodStatusTimestamps(status: core.PodStatus, old: core.PodStatus, pod: Pod, at: number): core.PodStatus {
   const startTime = old.startTime ?? pod.status?.startTime ?? formatRfc3339(at)
-  if (status.conditions === undefined) return shallowMerge(status, { startTime })
+  if (status.conditions === undefined) return { ...status, startTime }
   const conditions = status.conditions.map((condition) => {
     if (!isKubeletOwnedCondition(condition)) return condition
     const before = findStatusCondition(old, condition.type) ?? findStatusCondition(pod.status, condition.type)
@@ -149,9 +148,9 @@ function withPodStatusTimestamps(status: core.PodStatus, old: core.PodStatus, po
     const lastTransitionTime = same ? (before.lastTransitionTime as string) : formatRfc3339(at)
     const { observedGeneration = status.observedGeneration } = condition
     const observed = observedGeneration === undefined ? {} : { observedGeneration }
-    return shallowMerge(condition, { ...observed, lastProbeTime: NULL_TIME, lastTransitionTime })
+    return { ...condition, ...observed, lastProbeTime: NULL_TIME, lastTransitionTime }
   })
-  return shallowMerge(status, { conditions, startTime })
+  return { ...status, conditions, startTime }
 }
 /** Unset timestamps are serialized as null, which the API types do not allow. */
 const NULL_TIME = null as unknown as string

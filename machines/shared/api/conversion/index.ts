@@ -4,7 +4,6 @@
  */
 
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, ResourceName } from '#protocol/objects'
 import { type ApiProfile, findResourceByKind, findResourceByName, type ResourceInfo } from '../schema/schema.ts'
@@ -77,7 +76,7 @@ export const getRequestedResourceInfo = (
 export function convertToStorageVersion(requested: ResourceInfo, stored: ResourceInfo, object: ApiObject): ApiObject {
   if (requested === stored) return object
   const { apiVersion } = stored
-  return shallowMerge(findConversion(requested)?.toStored(object) ?? object, { apiVersion }) as ApiObject
+  return { ...(findConversion(requested)?.toStored(object) ?? object), apiVersion } as ApiObject
 }
 
 /**
@@ -87,5 +86,5 @@ export function convertToStorageVersion(requested: ResourceInfo, stored: Resourc
 export function convertToRequestedVersion(requested: VersionKind, object: ApiObject): ApiObject {
   const { apiVersion, kind } = requested
   if (object.apiVersion === apiVersion || object.kind !== kind) return object
-  return shallowMerge(findConversion(requested)?.toRequested(object) ?? object, { apiVersion }) as ApiObject
+  return { ...(findConversion(requested)?.toRequested(object) ?? object), apiVersion } as ApiObject
 }

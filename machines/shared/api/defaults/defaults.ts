@@ -6,7 +6,6 @@
 
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { canonicalizeQuantity, formatQuantity, parseQuantity, quantityToMilliValue } from '../meta/quantity.ts'
 import { type CompiledSchema, getCompiledSchema, getFieldOfStoredValue } from '../schema/compiled-schema.ts'
 import { isGoZeroValue } from '../schema/decoding.ts'
@@ -61,7 +60,7 @@ function applyStructDefaults(plan: DefaultingPlan, input: Json, previous: unknow
         ? applyBuiltInDefaults(inner, valueOrDefault, getFieldOfStoredValue(previous, key))
         : valueOrDefault
     if (next === value) continue
-    changed ??= shallowMerge(object)
+    changed ??= { ...object }
     changed[key] = next
   }
   return changed ?? object
@@ -120,7 +119,7 @@ function mapValues<S>(values: S, input: Json, transform: (values: S, value: unkn
   for (const key in input) {
     const next = transform(values, input[key])
     if (next === input[key]) continue
-    changed ??= shallowMerge(input)
+    changed ??= { ...input }
     setOwnProperty(changed, key, next)
   }
   return changed ?? input
@@ -162,13 +161,13 @@ function applyStructuralFieldDefaults(properties: NonNullable<Schema['properties
     const missing = value === undefined || (value === null && property.nullable !== true)
     if (missing && property.default === undefined) {
       if (value === undefined) continue
-      changed ??= shallowMerge(object)
+      changed ??= { ...object }
       delete changed[key]
       continue
     }
     const next = applyStructuralDefaults(property, missing ? property.default : value)
     if (next === value) continue
-    changed ??= shallowMerge(object)
+    changed ??= { ...object }
     setOwnProperty(changed, key, next)
   }
   return changed ?? object

@@ -5,7 +5,6 @@
 
 import { deepEqual } from '#base/collections/equality'
 import type { JsonObject } from '#base/collections/records'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { omitFields } from '../schema/omit-fields.ts'
 import type { Schema } from '../schema/schema.ts'
 import type { Features } from '../versions/features.ts'
@@ -38,7 +37,7 @@ export function findGoDefaulter(schema: Schema): ((object: JsonObject) => JsonOb
 /** Fills in fields that are missing, null or an empty string. Returns the same object if there are none. */
 export function withDefaultFields(object: JsonObject, fields: JsonObject): JsonObject {
   for (const key in fields) {
-    if (needsDefault(object, key)) return shallowMerge(object, pickUnsetFields(object, fields))
+    if (needsDefault(object, key)) return { ...object, ...pickUnsetFields(object, fields) }
   }
   return object
 }
@@ -76,7 +75,7 @@ const POD_SPEC_DEFAULTS: JsonObject = {
 function syncServiceAccountAlias(spec: JsonObject): JsonObject {
   const name = isUnset(spec.serviceAccountName) ? spec.serviceAccount : spec.serviceAccountName
   if (isUnset(name) || (spec.serviceAccountName === name && spec.serviceAccount === name)) return spec
-  return shallowMerge(spec, { serviceAccountName: name, serviceAccount: name })
+  return { ...spec, serviceAccountName: name, serviceAccount: name }
 }
 
 /** Default values of missing fields, by Go type. */
@@ -151,7 +150,7 @@ function defaultZeroFields(object: JsonObject, fields: Readonly<Record<string, n
   const zeroKeys = Object.keys(fields).filter((key) => (object[key] ?? 0) === 0)
   return zeroKeys.length === 0
     ? object
-    : shallowMerge(object, Object.fromEntries(zeroKeys.map((key) => [key, fields[key]])))
+    : { ...object, ...Object.fromEntries(zeroKeys.map((key) => [key, fields[key]])) }
 }
 
 const DEFAULTERS: Readonly<Record<string, Defaulter>> = {

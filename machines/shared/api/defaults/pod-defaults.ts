@@ -5,7 +5,6 @@
 
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { core } from '#protocol/objects'
 import { formatQuantity } from '../meta/quantity.ts'
 import { hasPodLevelResources, isPodLevelResource, sumContainerResources } from '../quota/pod.ts'
@@ -16,7 +15,7 @@ type Json = Readonly<Record<string, unknown>>
 export function applyPodDefaults(object: Json): Json {
   const spec = (object.spec ?? {}) as Json
   const result = defaultedSpecCache.get(spec) ?? defaultPodSpec(spec)
-  return result === spec ? object : shallowMerge(object, { spec: result })
+  return result === spec ? object : { ...object, spec: result }
 }
 /** Pods created from one template share a spec object until admission, so the result is cached by identity. */
 const defaultedSpecCache = new WeakMap<Json, Json>()
@@ -34,12 +33,13 @@ function defaultPodSpec(spec: Json): Json {
   ) {
     return spec
   }
-  const result = shallowMerge(spec, {
+  const result = {
+    ...spec,
     ...(containers === undefined ? {} : { containers }),
     ...(initContainers === undefined ? {} : { initContainers }),
     ...(resources === undefined ? {} : { resources }),
     enableServiceLinks,
-  })
+  }
   if (propagateSchemaNormalizedFlag(spec, result)) defaultedSpecCache.set(spec, result)
   return result
 }
@@ -97,7 +97,7 @@ function defaultHostPorts(container: Json, hostNetwork: boolean): Json {
  */
 export function applyPodStatusDefaults(status: Json): Json {
   const { podIP, podIPs } = status as { readonly podIP?: string; readonly podIPs?: readonly { readonly ip?: string }[] }
-  return podIP === undefined || podIPs?.[0]?.ip === podIP ? status : shallowMerge(status, { podIPs: [{ ip: podIP }] })
+  return podIP === undefined || podIPs?.[0]?.ip === podIP ? status : { ...status, podIPs: [{ ip: podIP }] }
 }
 
 /** Returns `Always` for a valid image name that has the tag `latest`, or neither a tag nor a digest. */

@@ -1,6 +1,5 @@
 /** Workload defaults that depend on other fields (pkg/apis/apps/v1 and batch/v1). */
 
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { type Features, isEnabled } from '../versions/features.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -19,7 +18,7 @@ function defaultRollingUpdate(strategy: Json, defaults: Json): Json {
   const complete = rollingUpdate !== undefined && Object.keys(defaults).every((key) => rollingUpdate[key] !== undefined)
   return complete && strategy.type !== undefined
     ? strategy
-    : shallowMerge(strategy, { type, rollingUpdate: shallowMerge(defaults, rollingUpdate) })
+    : { ...strategy, type, rollingUpdate: { ...defaults, ...rollingUpdate } }
 }
 
 const DEFAULT_PVC_RETENTION_POLICY: Json = { whenDeleted: 'Retain', whenScaled: 'Retain' }
@@ -80,7 +79,5 @@ const getTemplateLabels = (template: unknown): Json | undefined =>
 function withDefaultLabels(object: Json, labels: Json | undefined): Json {
   const metadata = (object.metadata ?? {}) as Json
   const hasLabels = Object.keys((metadata.labels ?? {}) as Json).length > 0
-  return hasLabels || labels === undefined
-    ? object
-    : shallowMerge(object, { metadata: shallowMerge(metadata, { labels }) })
+  return hasLabels || labels === undefined ? object : { ...object, metadata: { ...metadata, labels } }
 }

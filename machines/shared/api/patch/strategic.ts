@@ -7,7 +7,6 @@
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
 import { isRecord, type JsonObject } from '#base/collections/records'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatGoValue } from '#base/encoding/go-format'
 import type { Schema } from '../schema/schema.ts'
 import {
@@ -77,7 +76,7 @@ export function strategicMergeMap(
   options: StrategicMergeOptions,
 ): JsonObject {
   if (PATCH_DIRECTIVE in rawPatch) return applyPatchDirective(rawPatch)
-  const result: MutableObject = shallowMerge(original ?? {})
+  const result: MutableObject = { ...original }
   const patch = hasDirectives(rawPatch) ? applyMapDirectives(rawPatch, result, schema, options) : rawPatch
   for (const key in patch) mergeField(result, key, patch[key], schema, options)
   return result

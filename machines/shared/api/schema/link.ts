@@ -1,5 +1,4 @@
 /** Resolves the `$ref` names in schema definitions to direct object references. */
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { Features } from '../versions/features.ts'
 import type { Schema, SchemaWithUnresolvedRefs } from './schema.ts'
 
@@ -39,7 +38,7 @@ function linkChildren(definitions: Definitions, target: MutableSchema, schema: S
 /** A reference resolves to its target plus the attributes set beside the `$ref`, such as a default or merge key. */
 function linkSchema(definitions: Definitions, schema: SchemaWithUnresolvedRefs): Schema {
   const { $ref, properties, items, additionalProperties, ...attributes } = schema
-  if ($ref !== undefined) return shallowMerge(definitions[$ref] as Schema, attributes as Schema)
+  if ($ref !== undefined) return { ...(definitions[$ref] as Schema), ...(attributes as Schema) }
   const result = createSchema(attributes as Schema, properties)
   linkChildren(definitions, result, schema)
   return result
@@ -49,7 +48,8 @@ function linkSchema(definitions: Definitions, schema: SchemaWithUnresolvedRefs):
  * Initializes frequently read attributes to undefined, so that schemas share an object shape and are fast to traverse.
  */
 const createSchema = (attributes: Schema, properties: object | undefined): MutableSchema =>
-  shallowMerge(EMPTY_SCHEMA_FIELDS, {
+  ({
+    ...EMPTY_SCHEMA_FIELDS,
     ...attributes,
     ...(properties === undefined ? {} : { properties: {} }),
   }) as MutableSchema

@@ -1,5 +1,4 @@
 /** Removes fields from objects, without copying an object that lacks them. */
-import { shallowMerge } from '#base/collections/shallow-merge'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -30,7 +29,7 @@ export function dropImageVolumes(spec: Json): Json {
     Array.isArray(spec[list]) ? [[list, (spec[list] as readonly Json[]).map(dropImageMounts)] as const] : [],
   )
   return filterListField(
-    shallowMerge(spec, Object.fromEntries(lists)),
+    { ...spec, ...Object.fromEntries(lists) },
     'volumes',
     volumes,
     ({ image }) => image === undefined,
@@ -40,5 +39,5 @@ export function dropImageVolumes(spec: Json): Json {
 /** Filters a list field, and removes the field if the list becomes empty. */
 function filterListField(object: Json, field: string, list: readonly Json[], predicate: (item: Json) => boolean): Json {
   const remaining = list.filter(predicate)
-  return remaining.length === 0 ? omitFields(object, field) : shallowMerge(object, { [field]: remaining })
+  return remaining.length === 0 ? omitFields(object, field) : { ...object, [field]: remaining }
 }

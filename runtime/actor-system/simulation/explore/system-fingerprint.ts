@@ -4,7 +4,6 @@
  */
 
 import type { AnyMachineSnapshot } from 'xstate'
-import { groupToMap } from '#actor-model/base/collections'
 import { MachineData } from '#actor-model/base/fingerprint'
 import type { ActorSystem } from '../../actor-system.ts'
 import type { CallFrame } from '../../engines/call-stack.ts'
@@ -98,7 +97,7 @@ function normalizeEventQueue(system: ActorSystem): readonly unknown[] {
   const { internals: state } = system
   const liveItems = state.eventQueue.items.filter((item) => !isStaleQueueItem(system, item))
   const ordered = liveItems.sort((a, b) => a.due - b.due || a.seq - b.seq)
-  const byLink = groupToMap(ordered, ({ link, kind, to, key }) => (link === '' ? `${kind} ${to} ${key}` : link))
+  const byLink = Map.groupBy(ordered, ({ link, kind, to, key }) => (link === '' ? `${kind} ${to} ${key}` : link))
   return [...byLink]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([link, items]) => [link, items.map((item) => createItemNormalizer(state)(item))])

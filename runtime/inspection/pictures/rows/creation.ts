@@ -13,7 +13,6 @@
  * adds the arrows from `listWatchRows`, and extends each write to the etcd lane from `findStore`.
  */
 
-import { groupToMap } from '#actor-model/base/collections'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { API_SERVER, type LaneResolver } from './lanes.ts'
 import { formatObjects } from './sentences.ts'
@@ -99,7 +98,7 @@ export function listWatchRows(
  */
 function listReactions(events: readonly SequenceEvent[], groups: readonly EventGroup[]): SequenceEvent[] {
   const getWorkKey = ({ component, key }: SequenceEvent): string => `${component} ${key}`
-  const eventsByWork = groupToMap(events, getWorkKey)
+  const eventsByWork = Map.groupBy(events, getWorkKey)
   return groups.flatMap(([first]) => {
     const earliest = eventsByWork.get(getWorkKey(first))?.[0] ?? first
     return [earliest, first]

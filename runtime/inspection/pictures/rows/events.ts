@@ -5,7 +5,6 @@
  *
  * Start with `listSequenceEvents`. selection.ts then chooses the events that are drawn.
  */
-import { groupToMap } from '#actor-model/base/collections'
 import { findOrigin, formatObjectKey, listChanges } from '../../changes/changes.ts'
 import type { Change } from '../../changes/types.ts'
 import { memoizeByTrace } from '../../trace/memoize.ts'
@@ -33,7 +32,7 @@ function listRequests(trace: ClusterTrace, changes: readonly Change[]): Sequence
   const deletions = collect('delete')
   const removals = collect('removal')
   const evictions = new Set(writes.flatMap(({ isEviction, decisionStep }) => (isEviction ? decisionStep : [])))
-  const budgetWrites = groupToMap(
+  const budgetWrites = Map.groupBy(
     writes.filter(({ key, decisionStep }) => evictions.has(decisionStep) && key.startsWith('poddisruptionbudgets.')),
     ({ decisionStep }) => decisionStep,
   )

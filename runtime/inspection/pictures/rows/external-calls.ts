@@ -1,6 +1,5 @@
 /** The rows of a sequence diagram for the calls of external systems and of the cloud, with their arguments and results. */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { type CloudErrorResponse, type CloudRequest, type CloudResponse, IMPLEMENTED_ELSEWHERE } from '#protocol/cloud'
 import type { ExternalRequest, ExternalResponse } from '#protocol/external-system'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
@@ -118,7 +117,7 @@ function omitRepeatedCalls(calls: readonly Change[], hasSucceeded: (call: Change
 
 /** Returns a function that finds the call whose request a step delivers. One step can make several calls of the cloud. */
 function createCallFinder(trace: ClusterTrace, calls: readonly Change[]): (step: number) => Change | undefined {
-  const callsByCause = groupToMap(calls, ({ step }) => step)
+  const callsByCause = Map.groupBy(calls, ({ step }) => step)
   const delivered = new Set<Change>()
   return (step) => {
     const candidates = callsByCause.get(trace.steps[step]?.cause ?? -1)

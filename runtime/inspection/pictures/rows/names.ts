@@ -4,7 +4,6 @@
  * so the two cannot be confused.
  */
 
-import { groupToMap } from '#actor-model/base/collections'
 import type { Pod } from '#protocol/objects'
 import type { SequenceDiagram, SequenceMessage, ShortName } from '#runtime/diagrams/sequence'
 import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
@@ -34,9 +33,9 @@ const ranksByTrace = new WeakMap<ClusterTrace, Map<string, number>>()
 /** Names come from the whole trace, so that all its pictures agree. Older pods are numbered as they first change. */
 const getNames = memoizeByTrace((trace): ReadonlyMap<string, Name> => {
   if (!trace.isCluster) return new Map()
-  const changes = groupToMap(listChanges(trace), ({ key }) => key)
-  const isNew = (key: string): number => Number(changes.get(key)?.[0].topic === 'create')
-  const getFirstStep = (key: string): number => changes.get(key)?.[0].step ?? trace.steps.length
+  const changes = Map.groupBy(listChanges(trace), ({ key }) => key)
+  const isNew = (key: string): number => Number(changes.get(key)?.[0]?.topic === 'create')
+  const getFirstStep = (key: string): number => changes.get(key)?.[0]?.step ?? trace.steps.length
   const pods = listLives(trace, 'pods').sort(
     (a, b) => isNew(a.key) - isNew(b.key) || getFirstStep(a.key) - getFirstStep(b.key),
   )
@@ -149,7 +148,7 @@ const getPodsByIp = memoizeByTrace((trace) => {
       return ip === undefined ? [] : { ip, step: revision.step, name: getName(revision) }
     }),
   )
-  return groupToMap(
+  return Map.groupBy(
     assignments.sort((a, b) => a.step - b.step),
     ({ ip }) => ip,
   )

@@ -2,7 +2,7 @@
  * Marks the time that passes between two rows, and says what the later row has waited for, as in "10s later: the Job's
  * back-off". The words come from the steps on that row's chain of causes. Start with `insertWaits`.
  */
-import { groupToMap, sumBy } from '#actor-model/base/collections'
+import { sumBy } from '#actor-model/base/collections'
 import { formatRoundedDuration, isLongDuration } from '#actor-model/options/duration'
 import { isBanner, type SequenceMessage } from '#runtime/diagrams/sequence'
 import { listChanges } from '../../changes/changes.ts'
@@ -18,7 +18,7 @@ const MAX_REASONS = 3
 
 const listSkips = memoizeByTrace((trace) => trace.listSkips())
 const getWritesByStep = memoizeByTrace((trace) =>
-  groupToMap(
+  Map.groupBy(
     listChanges(trace).filter(({ kind }) => kind === 'write'),
     ({ step }) => step,
   ),
@@ -84,7 +84,7 @@ function listDelays(trace: ClusterTrace, row: SequenceMessage, sinceMs: number):
 
 /** Returns the reasons that fill most of some delays, in the order in which they first occur. */
 function selectReasons(delays: readonly Delay[]): string[] {
-  const totals = [...groupToMap(delays, ({ reason }) => reason)].map(([reason, parts]) => ({
+  const totals = [...Map.groupBy(delays, ({ reason }) => reason)].map(([reason, parts]) => ({
     reason,
     durationMs: sumBy(parts, ({ durationMs }) => durationMs),
   }))

@@ -1,6 +1,5 @@
 /** Registry strategies for CRDs (apiextensions-apiserver) and APIServices (kube-aggregator). */
 import { CRD_CLEANUP_FINALIZER, type CustomResourceDefinition, withCrdCondition } from '#api/crd/crd'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject } from '#protocol/objects'
 import { withoutResourceVersion } from '../../storage/versioner.ts'
@@ -21,9 +20,10 @@ function withStoredVersions(object: ApiObject, status: object): ApiObject {
   const storage = ((object as PartialCrd).spec?.versions ?? []).find((version) => version.storage === true)
   const storedVersions = (status as NonNullable<PartialCrd['status']>).storedVersions ?? []
   const isNew = storage !== undefined && !storedVersions.includes(storage.name)
-  return shallowMerge(object, {
+  return {
+    ...object,
     status: { ...status, storedVersions: isNew ? [...storedVersions, storage.name] : storedVersions },
-  }) as ApiObject
+  } as ApiObject
 }
 
 /**
@@ -33,12 +33,8 @@ function withStoredVersions(object: ApiObject, status: object): ApiObject {
 export function markCrdForDeletion({ at }: RegistryWriteAttempt, current: ApiObject): RegistryWriteOutcome {
   const { finalizers = [] } = current.metadata
   const newFinalizers = finalizers.includes(CRD_CLEANUP_FINALIZER) ? finalizers : [...finalizers, CRD_CLEANUP_FINALIZER]
-  const metadata = shallowMerge(current.metadata, { deletionTimestamp: formatRfc3339(at), finalizers: newFinalizers })
-  const marked = withCrdCondition(
-    shallowMerge(current, { metadata }) as CustomResourceDefinition,
-    DELETION_PENDING_CONDITION,
-    at,
-  )
+  const metadata = { ...current.metadata, deletionTimestamp: formatRfc3339(at), finalizers: newFinalizers }
+  const marked = withCrdCondition({ ...current, metadata } as CustomResourceDefinition, DELETION_PENDING_CONDITION, at)
   return { actionType: 'store', value: withoutResourceVersion(marked), next: 'respond' }
 }
 const DELETION_PENDING_CONDITION = {
@@ -59,6 +55,6 @@ export const apiServiceStrategy: Partial<RegistryStrategy> = {
       reason: 'Local',
       message: 'Local APIServices are always available',
     }
-    return shallowMerge(object, { status: service === undefined ? { conditions: [available] } : {} }) as ApiObject
+    return { ...object, status: service === undefined ? { conditions: [available] } : {} } as ApiObject
   },
 }

@@ -6,7 +6,6 @@
 import type { Features } from '#api/versions/features'
 import { isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest } from '#protocol/api'
 import type { core, Pod } from '#protocol/objects'
 
@@ -22,14 +21,14 @@ export function applyAppArmorVersionSkew(pod: Pod, features: Features): Pod {
   if (spec === undefined || !usesAppArmor(pod) || spec.os?.name === 'windows') return pod
   const derived = isEnabled(features, 'OmitAppArmorAnnotations') ? {} : deriveAnnotations(pod)
   const annotations = { ...metadata.annotations, ...derived }
-  const newMetadata = Object.keys(annotations).length === 0 ? metadata : shallowMerge(metadata, { annotations })
+  const newMetadata = Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations }
   const [initContainers, containers] = [spec.initContainers, spec.containers].map((list: Containers) =>
     list?.map((container) =>
       withProfileFromAnnotation(container, spec.securityContext?.appArmorProfile, metadata.annotations),
     ),
   )
   const containerFields = { ...(containers && { containers }), ...(initContainers && { initContainers }) }
-  return shallowMerge(pod, { metadata: newMetadata, spec: shallowMerge(spec, containerFields) }) as Pod
+  return { ...pod, metadata: newMetadata, spec: { ...spec, ...containerFields } } as Pod
 }
 
 /** A fast check, because most pods do not use AppArmor. */
@@ -70,7 +69,7 @@ function withProfileFromAnnotation(
   const appArmorProfile = parseProfileAnnotation(annotations[ANNOTATION_PREFIX + name])
   if (securityContext.appArmorProfile !== undefined || appArmorProfile === undefined) return container
   if (podProfile !== undefined && toAnnotationValue(podProfile) === toAnnotationValue(appArmorProfile)) return container
-  return shallowMerge(container, { securityContext: shallowMerge(securityContext, { appArmorProfile }) })
+  return { ...container, securityContext: { ...securityContext, appArmorProfile } }
 }
 
 /**

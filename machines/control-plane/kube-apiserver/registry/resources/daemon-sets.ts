@@ -1,7 +1,6 @@
 /** Tracks a DaemonSet's template generation in an annotation (pkg/registry/apps/daemonset). */
 
 import { deepEqual } from '#base/collections/equality'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject } from '#protocol/objects'
 import type { RegistryStrategy } from './registry-strategy.ts'
 
@@ -22,7 +21,7 @@ export function checkTemplateGeneration({ annotations }: ApiObject['metadata']):
 function setTemplateGeneration(object: ApiObject, generation: number): ApiObject {
   if (getTemplateGeneration(object) === generation) return object
   const annotations = { ...object.metadata.annotations, [TEMPLATE_GENERATION_ANNOTATION]: String(generation) }
-  return shallowMerge(object, { metadata: shallowMerge(object.metadata, { annotations }) }) as ApiObject
+  return { ...object, metadata: { ...object.metadata, annotations } } as ApiObject
 }
 
 /** Extends a strategy to maintain the template generation annotation, overwriting any value from the client. */

@@ -6,7 +6,6 @@
 import { mergesSpreadLabelKeys, type SelectorWithLabelKeys } from '#api/validation/core/pod/label-keys'
 import type { Features } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { Pod } from '#protocol/objects'
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution'
@@ -32,7 +31,7 @@ export function applyAffinityLabelKeys(pod: Pod): Pod {
       ? {}
       : { podAntiAffinity: applyToAffinity(affinity.podAntiAffinity, labels) }),
   }
-  return shallowMerge(pod, { spec: shallowMerge(pod.spec, { affinity: newAffinity }) }) as Pod
+  return { ...pod, spec: { ...pod.spec, affinity: newAffinity } } as Pod
 }
 
 /** Does the same for `topologySpreadConstraints`, so that later changes to the pod's labels have no effect on them. */
@@ -40,7 +39,7 @@ export function applySpreadLabelKeys(pod: Pod, features: Features): Pod {
   const constraints = pod.spec?.topologySpreadConstraints
   if (constraints === undefined || !mergesSpreadLabelKeys(features)) return pod
   const topologySpreadConstraints = constraints.map((constraint) => applyToTerm(constraint, pod.metadata.labels ?? {}))
-  return shallowMerge(pod, { spec: shallowMerge(pod.spec, { topologySpreadConstraints }) }) as Pod
+  return { ...pod, spec: { ...pod.spec, topologySpreadConstraints } } as Pod
 }
 
 function applyToAffinity(affinity: Affinity, labels: Labels): Affinity {

@@ -1,5 +1,4 @@
 /** Maintains a PersistentVolume's `status.lastPhaseTransitionTime` (pkg/registry/core/persistentvolume/strategy.go). */
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject, PersistentVolume } from '#protocol/objects'
 import type { RegistryStrategy } from './registry-strategy.ts'
@@ -10,7 +9,7 @@ const getStatus = (object: ApiObject): VolumeStatus => (object as PersistentVolu
 export const withVolumePhaseTransitionTime = ({ prepareForStatus }: RegistryStrategy): Partial<RegistryStrategy> => ({
   prepareForCreate(object) {
     const status = { phase: 'Pending', lastPhaseTransitionTime: object.metadata.creationTimestamp }
-    return shallowMerge(object, { status }) as ApiObject
+    return { ...object, status } as ApiObject
   },
   /** A client can set the time itself. If the phase changes but the time does not, the server sets it. */
   prepareForStatus(next, previous, at) {
@@ -21,6 +20,6 @@ export const withVolumePhaseTransitionTime = ({ prepareForStatus }: RegistryStra
     if (phaseChanged ? hasTime && status.lastPhaseTransitionTime !== previousStatus.lastPhaseTransitionTime : hasTime)
       return prepared
     const lastPhaseTransitionTime = phaseChanged ? formatRfc3339(at) : previousStatus.lastPhaseTransitionTime
-    return shallowMerge(prepared, { status: { ...status, lastPhaseTransitionTime } }) as ApiObject
+    return { ...prepared, status: { ...status, lastPhaseTransitionTime } } as ApiObject
   },
 })

@@ -1,4 +1,3 @@
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { Pod } from '#protocol/objects'
 import type { RegistryStrategy } from './registry-strategy.ts'
 
@@ -8,8 +7,6 @@ export const withPreservedQosClass = ({ prepareForStatus }: RegistryStrategy): P
     const prepared = prepareForStatus(next, previous, at)
     const { status } = prepared as Pod
     const qosClass = (previous as Pod).status?.qosClass
-    return status?.qosClass || !qosClass
-      ? prepared
-      : (shallowMerge(prepared, { status: { ...status, qosClass } }) as Pod)
+    return status?.qosClass || !qosClass ? prepared : ({ ...prepared, status: { ...status, qosClass } } as Pod)
   },
 })

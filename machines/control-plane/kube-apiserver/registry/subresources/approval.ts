@@ -2,7 +2,6 @@
  * The approval subresource of CertificateSigningRequests (`ApprovalStrategy` in
  * registry/certificates/certificates/strategy.go).
  */
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject } from '#protocol/objects'
 import {
@@ -40,12 +39,11 @@ export function prepareCsrApproval(
       newInvalidStatus(resourceInfo.kind, resourceInfo.group, current.metadata.name, [buildRemovalCause(removed.type)]),
     )
   const conditions = requested.map((candidate) => populateConditionTimestamps(candidate, existing, formatRfc3339(at)))
-  return toPreAdmissionObject(
-    shallowMerge(current, {
-      metadata: next.metadata,
-      status: { ...current.status, conditions: conditions.length === 0 ? undefined : conditions },
-    }) as ApiObject,
-  )
+  return toPreAdmissionObject({
+    ...current,
+    metadata: next.metadata,
+    status: { ...current.status, conditions: conditions.length === 0 ? undefined : conditions },
+  } as ApiObject)
 }
 
 const getConditions = ({ status }: CertificateSigningRequest): readonly Condition[] => status?.conditions ?? []

@@ -1,7 +1,6 @@
 /** The binding subresource, which assigns a pod to a node (`assignPod` in pkg/registry/core/pod/storage). */
 import { omitNestedFields } from '#api/schema/omit-fields'
 import { type Features, isEnabled } from '#api/versions/features'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { core, ObjectMeta, Pod } from '#protocol/objects'
 import { NAMESPACE_MISMATCH_MESSAGE, newBadRequest, newConflict, newInternalError } from '../../statuses.ts'
@@ -74,19 +73,21 @@ const clearNomination = (pod: Pod, features: Features): Pod =>
     : pod
 
 function assignPod(pod: Pod, nodeName: string, bindingMetadata: Partial<ObjectMeta> = {}, at: number): Pod {
-  return shallowMerge(pod, {
+  return {
+    ...pod,
     metadata: mergeBindingMetadata(pod.metadata, bindingMetadata),
-    spec: shallowMerge(pod.spec, { nodeName }),
-    status: shallowMerge(pod.status ?? {}, { conditions: withPodScheduled(pod.status?.conditions ?? [], at) }),
-  })
+    spec: { ...pod.spec, nodeName },
+    status: { ...pod.status, conditions: withPodScheduled(pod.status?.conditions ?? [], at) },
+  }
 }
 
 function mergeBindingMetadata(metadata: ObjectMeta, { annotations, labels }: Partial<ObjectMeta>): ObjectMeta {
   if (annotations === undefined && labels === undefined) return metadata
-  return shallowMerge(metadata, {
-    ...(annotations === undefined ? {} : { annotations: shallowMerge(metadata.annotations ?? {}, annotations) }),
-    ...(labels === undefined ? {} : { labels: shallowMerge(metadata.labels ?? {}, labels) }),
-  })
+  return {
+    ...metadata,
+    ...(annotations === undefined ? {} : { annotations: { ...metadata.annotations, ...annotations } }),
+    ...(labels === undefined ? {} : { labels: { ...metadata.labels, ...labels } }),
+  }
 }
 
 /** Sets PodScheduled to True (`podutil.UpdatePodCondition`). */

@@ -2,7 +2,6 @@
  * The ephemeralcontainers subresource, which adds debug containers to a running pod (`podEphemeralContainersStrategy`
  * in registry/core/pod/strategy.go).
  */
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { Pod } from '#protocol/objects'
 
 /** Takes only `spec.ephemeralContainers` from the client's pod, and its UID, which validation compares. */
@@ -10,8 +9,9 @@ export function withEphemeralContainers(next: Pod, current: Pod): Pod {
   const { ephemeralContainers } = next.spec
   const { ephemeralContainers: _, ...spec } = current.spec
   const { uid = current.metadata.uid } = next.metadata
-  return shallowMerge(current, {
-    metadata: uid === current.metadata.uid ? current.metadata : shallowMerge(current.metadata, { uid }),
+  return {
+    ...current,
+    metadata: uid === current.metadata.uid ? current.metadata : { ...current.metadata, uid },
     spec: ephemeralContainers === undefined ? spec : { ...spec, ephemeralContainers },
-  }) as Pod
+  } as Pod
 }

@@ -4,7 +4,6 @@
  */
 import { setup } from 'xstate'
 import { initialContext } from '#actor-model/contract'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import { cronJobActions } from './actions.ts'
@@ -22,9 +21,7 @@ export const cronJobMachine = setup({
   actions: cronJobActions,
 }).createMachine({
   id: 'cronjob',
-  context: initialContext((input: ObjectReconcilerInput) =>
-    shallowMerge({ ...EMPTY_SYNC_STATE, schedule: undefined }, input),
-  ),
+  context: initialContext((input: ObjectReconcilerInput) => ({ ...EMPTY_SYNC_STATE, schedule: undefined, ...input })),
   initial: 'idle',
   description:
     'Syncs one CronJob. Syncs never overlap. An unhandled API error or a timeout fails the sync, which is retried with backoff.',

@@ -9,7 +9,6 @@
  */
 import { setup } from 'xstate'
 import { initialContext } from '#actor-model/contract'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { createClaimingState } from '#client/controller/claiming'
 import { NO_EXPECTATIONS } from '#client/controller/expectations'
 import { createCreatingPodsState } from '#client/controller/pod-batches'
@@ -31,9 +30,12 @@ export const daemonSetMachine = setup({
   actions: daemonSetActions,
 }).createMachine({
   id: 'daemonset',
-  context: initialContext((input: ObjectReconcilerInput) =>
-    shallowMerge({ ...EMPTY_SYNC_STATE, expectations: NO_EXPECTATIONS, backOffs: NO_FAILED_POD_BACKOFFS }, input),
-  ),
+  context: initialContext((input: ObjectReconcilerInput) => ({
+    ...EMPTY_SYNC_STATE,
+    expectations: NO_EXPECTATIONS,
+    backOffs: NO_FAILED_POD_BACKOFFS,
+    ...input,
+  })),
   initial: 'idle',
   description:
     'Syncs one DaemonSet. Syncs never overlap. An unhandled API error or a timeout fails the sync, which is retried with backoff.',

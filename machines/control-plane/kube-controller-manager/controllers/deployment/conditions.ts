@@ -3,7 +3,6 @@
  * deployment/util/deployment_util.go).
  */
 import { findStatusCondition } from '#api/meta/conditions'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { apps } from '#protocol/objects'
 
@@ -34,16 +33,16 @@ export function setDeploymentCondition<S extends Status>(status: S, condition: D
   if (existing?.status === condition.status && existing.reason === condition.reason) return status
   const updated =
     existing?.status === condition.status && existing.lastTransitionTime !== undefined
-      ? shallowMerge(condition, { lastTransitionTime: existing.lastTransitionTime })
+      ? { ...condition, lastTransitionTime: existing.lastTransitionTime }
       : condition
-  return shallowMerge(status, { conditions: [...filterOutCondition(status, condition.type), updated] }) as S
+  return { ...status, conditions: [...filterOutCondition(status, condition.type), updated] } as S
 }
 
 export function removeDeploymentCondition<S extends Status>(status: S, type: string): S {
   if (findStatusCondition(status, type) === undefined) return status
   const { conditions: _, ...rest } = status
   const remaining = filterOutCondition(status, type)
-  return (remaining.length === 0 ? rest : shallowMerge(rest, { conditions: remaining })) as S
+  return (remaining.length === 0 ? rest : { ...rest, conditions: remaining }) as S
 }
 
 const filterOutCondition = (status: Status, type: string): DeploymentCondition[] =>

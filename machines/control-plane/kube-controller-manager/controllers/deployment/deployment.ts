@@ -7,7 +7,6 @@
  */
 
 import { initialContext } from '#actor-model/contract'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import { creatingReplicaSetState } from './states/creating-replica-set.ts'
 import { finishingState } from './states/finishing.ts'
@@ -21,7 +20,7 @@ import { EMPTY_SYNC_STATE } from './sync.ts'
 
 export const deploymentMachine = deploymentSetup.createMachine({
   id: 'deployment',
-  context: initialContext((input: ObjectReconcilerInput) => shallowMerge(EMPTY_SYNC_STATE, input)),
+  context: initialContext((input: ObjectReconcilerInput) => ({ ...EMPTY_SYNC_STATE, ...input })),
   initial: 'idle',
   description:
     'Syncs one Deployment. Syncs never overlap. An unhandled API error or a timeout fails the sync, which is retried with backoff.',

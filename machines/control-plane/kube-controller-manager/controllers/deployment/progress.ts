@@ -2,7 +2,6 @@
 
 import { findStatusCondition } from '#api/meta/conditions'
 import { type Features, isEnabled } from '#api/versions/features'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { parseOptionalTime } from '#base/time/time'
 import type { apps, Deployment, ReplicaSet } from '#protocol/objects'
 import { newDeploymentCondition, removeDeploymentCondition, setDeploymentCondition } from './conditions.ts'
@@ -173,9 +172,7 @@ function findReplicaFailure(
     const condition = findStatusCondition(status, 'ReplicaFailure')
     if (condition === undefined) continue
     const { lastTransitionTime } = condition
-    return lastTransitionTime === undefined
-      ? condition
-      : shallowMerge(condition, { lastUpdateTime: lastTransitionTime })
+    return lastTransitionTime === undefined ? condition : { ...condition, lastUpdateTime: lastTransitionTime }
   }
   return undefined
 }

@@ -4,7 +4,6 @@
  */
 
 import { parseInt64 } from '#api/selectors/requirement'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { WORKLOAD_LOAD_ANNOTATION } from '#protocol/metrics'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
 
@@ -50,11 +49,11 @@ export const setReplicasAnnotations = (
   annotations: Annotations | undefined,
   desired: number,
   max: number,
-): Annotations =>
-  shallowMerge(annotations ?? {}, {
-    [DESIRED_REPLICAS_ANNOTATION]: String(desired),
-    [MAX_REPLICAS_ANNOTATION]: String(max),
-  })
+): Annotations => ({
+  ...annotations,
+  [DESIRED_REPLICAS_ANNOTATION]: String(desired),
+  [MAX_REPLICAS_ANNOTATION]: String(max),
+})
 
 /**
  * Copies the Deployment's annotations and raises the revision (`SetNewReplicaSetAnnotations`). Returns the same object

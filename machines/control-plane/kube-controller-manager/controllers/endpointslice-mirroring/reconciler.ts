@@ -2,7 +2,6 @@
  * Computes the EndpointSlices that mirror user-managed Endpoints (pkg/controller/endpointslicemirroring/reconciler.go).
  */
 
-import { groupToMap } from '#actor-model/base/collections'
 import { semanticEqual } from '#base/collections/equality'
 import { isIpv6, parseIpv4 } from '#base/net/ipv4'
 import { newControllerRef } from '#client/controller/owner-references'
@@ -42,7 +41,7 @@ interface EndpointGroup {
 /** @param slices The slices that currently mirror `endpoints`. */
 export function planMirroredSlices(endpoints: Endpoints, slices: readonly EndpointSlice[]): MirroredSliceChanges {
   const { desired, invalid, skipped } = groupEndpoints(endpoints)
-  const existing = groupToMap(slices, (slice) => toGroupKey(slice.ports ?? [], slice.addressType as AddressType))
+  const existing = Map.groupBy(slices, (slice) => toGroupKey(slice.ports ?? [], slice.addressType as AddressType))
   const created: EndpointSlice[] = []
   const updated: EndpointSlice[] = []
   const deleted = [...existing].flatMap(([key, groupSlices]) => (desired.has(key) ? groupSlices.slice(1) : groupSlices))

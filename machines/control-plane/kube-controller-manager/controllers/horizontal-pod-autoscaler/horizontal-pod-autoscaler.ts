@@ -5,7 +5,6 @@
  */
 import { setup } from 'xstate'
 import { initialContext } from '#actor-model/contract'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { DiscoveredResource } from '#client/discovery'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
@@ -32,9 +31,11 @@ export const createHpaMachine = (customKinds: readonly DiscoveredResource[]) =>
     actions: { ...createHpaTargetActions(customKinds), ...hpaMetricActions, ...hpaActions },
   }).createMachine({
     id: 'horizontal-pod-autoscaler',
-    context: initialContext((input: ObjectReconcilerInput) =>
-      shallowMerge({ ...EMPTY_SYNC_STATE, history: EMPTY_HPA_HISTORY }, input),
-    ),
+    context: initialContext((input: ObjectReconcilerInput) => ({
+      ...EMPTY_SYNC_STATE,
+      history: EMPTY_HPA_HISTORY,
+      ...input,
+    })),
     initial: 'idle',
     description:
       'Syncs one HorizontalPodAutoscaler. There is no backoff: the next sync starts one sync period later, even after an error.',

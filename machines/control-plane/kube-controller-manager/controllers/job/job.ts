@@ -8,7 +8,6 @@
  */
 import { setup } from 'xstate'
 import { initialContext } from '#actor-model/contract'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { createClaimingState } from '#client/controller/claiming'
 import { createCreatingPodsState } from '#client/controller/pod-batches'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
@@ -28,9 +27,11 @@ export const jobMachine = setup({
   actions: jobActions,
 }).createMachine({
   id: 'job',
-  context: initialContext((input: ObjectReconcilerInput) =>
-    shallowMerge({ ...INITIAL_JOB_TRACKING_STATE, ...EMPTY_SYNC_STATE }, input),
-  ),
+  context: initialContext((input: ObjectReconcilerInput) => ({
+    ...INITIAL_JOB_TRACKING_STATE,
+    ...EMPTY_SYNC_STATE,
+    ...input,
+  })),
   initial: 'idle',
   description:
     'Syncs one Job. Syncs never overlap. An unhandled API error or a timeout fails the sync, which is retried with backoff.',

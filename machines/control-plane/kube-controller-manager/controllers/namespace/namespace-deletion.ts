@@ -6,7 +6,6 @@
  */
 import { setup } from 'xstate'
 import { initialContext } from '#actor-model/contract'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import type { DiscoveredResource } from '#client/discovery'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
@@ -48,7 +47,7 @@ export const createNamespaceDeletionMachine = (kinds: readonly DiscoveredResourc
   }).createMachine({
     id: 'namespace-deletion',
     description: 'Deletes the contents of one terminating namespace, and then finalizes it.',
-    context: initialContext((input: ObjectReconcilerInput) => shallowMerge(EMPTY_SYNC_STATE, input)),
+    context: initialContext((input: ObjectReconcilerInput) => ({ ...EMPTY_SYNC_STATE, ...input })),
     meta: { slide: MAIN_FLOW },
     initial: 'idle',
     states: {

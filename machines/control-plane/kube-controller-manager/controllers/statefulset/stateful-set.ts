@@ -10,7 +10,6 @@
  */
 import { setup } from 'xstate'
 import { initialContext } from '#actor-model/contract'
-import { shallowMerge } from '#base/collections/shallow-merge'
 import { createClaimingState } from '#client/controller/claiming'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
@@ -38,7 +37,7 @@ export const statefulSetMachine = setup({
   actions: statefulSetActions,
 }).createMachine({
   id: 'statefulset',
-  context: initialContext((input: ObjectReconcilerInput) => shallowMerge(EMPTY_SYNC_STATE, input)),
+  context: initialContext((input: ObjectReconcilerInput) => ({ ...EMPTY_SYNC_STATE, ...input })),
   initial: 'idle',
   description:
     'Syncs one StatefulSet. Syncs never overlap. An unhandled API error or a timeout fails the sync, which is retried with backoff.',

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { groupToMap, mapValues, uniqueBy } from '#actor-model/base/collections'
+import { groupBy, mapValues, uniqueBy } from '#actor-model/base/collections'
 
 const WORDS = ['node', 'pod', 'role', 'job']
 
 test('keeps groups and their items in the order of appearance', () => {
-  expect([...groupToMap(WORDS, ({ length }) => length)]).toEqual([
-    [4, ['node', 'role']],
-    [3, ['pod', 'job']],
+  expect(groupBy(WORDS, ({ length }) => length)).toEqual([
+    ['node', 'role'],
+    ['pod', 'job'],
   ])
 })
 
