@@ -30,15 +30,15 @@ jobs:
           - model-oracle
           - idle-time,idle-week,state-growth
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
           cache-dependency-path: |
             package-lock.json
             .ci/tools/package-lock.json
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run soak --only ${{ matrix.parts }}
