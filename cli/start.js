@@ -2,7 +2,9 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { ROOT } from './dev/install.js'
+import { requireNodeVersion } from './node-version.js'
 
+requireNodeVersion()
 const { status } = spawnSync(process.execPath, [join(ROOT, 'cli/dev/build.js'), '--code'], { stdio: 'inherit' })
 if (status !== 0) process.exit(status ?? 1)
 

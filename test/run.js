@@ -3,12 +3,14 @@
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { install, PACKAGES, ROOT } from '../cli/dev/install.js'
+import { install, ROOT } from '../cli/dev/install.js'
+import { requireNodeVersion } from '../cli/node-version.js'
 
+requireNodeVersion()
 const args = process.argv.slice(2)
 const isSoak = Boolean(process.env.ORRERY_SOAK)
 // Arguments can select any test, or need a package of their own, as coverage does.
-install(args.length === 0 && !isSoak ? PACKAGES.test : PACKAGES.all)
+install({ withWorkspace: args.length > 0 || isSoak })
 
 /** Selects the fast tests, unless the caller has asked for others. */
 async function selectProjects() {

@@ -24,14 +24,11 @@ jobs:
           - fresh
           - static
           - real-time
-          - node-20
           - e2e --shard=1/2
           - e2e --shard=2/2
           - integration --shard=1/3
           - integration --shard=2/3
           - integration --shard=3/3
-          - node-22
-          - node-24
     steps:
       - uses: actions/checkout@v7
         with:
@@ -54,25 +51,20 @@ jobs:
           if-no-files-found: ignore
 
   fresh-clone:
-    name: npm test, ${{ matrix.os }}, Node.js ${{ matrix.node }}
+    name: npm test, ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { os: ubuntu-24.04, node: 22 }
-          - { os: ubuntu-24.04, node: 24 }
-          - { os: ubuntu-24.04, node: 26 }
-          - { os: macos-latest, node: 26 }
-          - { os: windows-latest, node: 26 }
+        os: [ubuntu-24.04, macos-latest, windows-latest]
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm test
       - run: npx orrery init ../my-tests

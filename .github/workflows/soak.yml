@@ -20,7 +20,7 @@ jobs:
         parts:
           - test-files
           - operators
-          - determinism,nodes,clone,peers,packages,data-dir
+          - determinism,clone,peers,packages,data-dir
           - schedules,differential,model-check
           - faults
           - recovery

@@ -1,7 +1,7 @@
 /**
  * `npm run check:declarations`: compares the declarations in `dist/` with those that `npm run types` wrote while it
- * checked the code. The build does not check, and installs few packages, so a type from a missing one could become
- * `any`.
+ * checked the code. The build does not check, and may lack the workspace's packages, so a type from a missing one
+ * could become `any`.
  *
  * An inferred type is imported from the nearest module that exports it, so tsconfig.build.json includes every entry point.
  */
@@ -33,7 +33,7 @@ if (error !== undefined) throw error
 if (status !== 0) {
   console.error(
     'The built declarations (+) differ from the checked ones (-). If the code has changed since npm run types, run ' +
-      'that again. If a type is missing, add its package to PACKAGES.build in cli/dev/install.js. If only an order ' +
+      'that again. If a type is missing, move its package from .ci/checks to the root. If only an order ' +
       'differs, give that export an explicit type.',
   )
   process.exit(1)

@@ -3,8 +3,10 @@
  * it runs any code, so a check in an entry point would come after the `SyntaxError` for a missing export.
  */
 import { createRequire } from 'node:module'
-import { requiredPeers } from './install.js'
+import { readJson } from './install.js'
 
+const { peerDependencies, peerDependenciesMeta } = readJson('package.json')
+const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
 const require = createRequire(import.meta.url)
 const PEER_IMPORT = new RegExp(`(?<=^import (?:.* from )?")(?:${requiredPeers.join('|')})(?:/[^"]*)?(?=";$)`, 'gm')
 

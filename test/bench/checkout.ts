@@ -2,12 +2,9 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, isAbsolute, join, resolve } from 'node:path'
+import { isAbsolute, join, resolve } from 'node:path'
 import { build } from 'rolldown'
 
-const BUILD_FILE = 'test/bench/build.ts'
-/** Older commits name the command that builds their workloads in this script. */
-const BUILD_SCRIPT = 'bench:build'
 const LOCK_FILE = 'package-lock.json'
 
 /**
@@ -17,12 +14,11 @@ const LOCK_FILE = 'package-lock.json'
 export function buildCheckout(commit?: string): string {
   const directory = createTemporaryDirectory()
   if (commit === undefined) copyWorkingTree(directory)
-  else extract(commit, '.', directory)
+  else extract(commit, directory)
   const hasSamePackages = readFileSync(join(directory, LOCK_FILE)).equals(readFileSync(LOCK_FILE))
   if (hasSamePackages) symlinkSync(resolve('node_modules'), join(directory, 'node_modules'))
   else execFileSync('npm', ['ci', '--ignore-scripts'], { cwd: directory, stdio: ['ignore', process.stderr, 'inherit'] })
-  const command = findBuildCommand(directory)
-  for (const script of ['npm run --silent build', command])
+  for (const script of ['npm run --silent build', 'node test/bench/build.ts'])
     execFileSync('npm', ['exec', '--call', script], { cwd: directory, stdio: ['ignore', process.stderr, 'inherit'] })
   return directory
 }
@@ -56,35 +52,13 @@ function createTemporaryDirectory(): string {
   return directory
 }
 
-function findBuildCommand(directory: string): string {
-  if (existsSync(join(directory, BUILD_FILE))) return `tsx ${BUILD_FILE}`
-  return readBuildCommand(readFileSync(join(directory, 'package.json'))) ?? addOldestWorkloads(directory)
-}
-
-/**
- * A commit that predates this benchmark gets the first committed version of the workloads, which was written for the
- * file layout and API of that time. Returns the command that builds them.
- */
-function addOldestWorkloads(directory: string): string {
-  const [oldest] = String(git('log', '--reverse', '--format=%H', `-S"${BUILD_SCRIPT}"`, '--', 'package.json')).split(
-    '\n',
-  )
-  const command = oldest && readBuildCommand(git('show', `${oldest}:package.json`))
-  if (!command) throw new Error(`No commit in the history of HEAD defines the script ${BUILD_SCRIPT}.`)
-  extract(oldest, dirname(command.replace(/^tsx /, '')), directory)
-  return command
-}
-
-const readBuildCommand = (packageJson: Buffer): string | undefined =>
-  (JSON.parse(String(packageJson)) as { scripts: Record<string, string> }).scripts[BUILD_SCRIPT]
-
 function copyWorkingTree(directory: string): void {
   const files = String(git('ls-files', '-z', '--cached', '--others', '--exclude-standard', '--exclude=node_modules'))
   for (const file of files.split('\0').filter(existsSync)) cpSync(file, join(directory, file))
 }
 
-function extract(commit: string, path: string, directory: string): void {
-  execFileSync('tar', ['-x', '-C', directory], { input: git('archive', commit, path) })
+function extract(commit: string, directory: string): void {
+  execFileSync('tar', ['-x', '-C', directory], { input: git('archive', commit) })
 }
 
 const git = (...args: string[]): Buffer => execFileSync('git', args, { maxBuffer: 2 ** 30 })

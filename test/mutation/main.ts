@@ -41,7 +41,6 @@ function findNearestTests(file: string): string[] {
 
 const files = command.args.length > 0 ? command.args : listChangedSources()
 if (files.length === 0) command.error(`No source file differs from ${flags.since}. Name the files, or pass --since.`)
-if (Number.parseInt(process.versions.node, 10) < 22) command.error('StrykerJS needs Node.js 22 or later.')
 if (!existsSync(STRYKER)) execSync('npm ci --prefix .ci/stryker --ignore-scripts', { stdio: 'inherit' })
 
 const env = { ...process.env, ORRERY_MUTATION_TESTS: JSON.stringify(flags.tests ?? files.flatMap(findNearestTests)) }

@@ -20,7 +20,7 @@ export function listFiles(directory: string, { recursive = true } = {}): string[
 /** Lists the project's own files, without dependencies and build output. It needs no Git checkout. */
 export const listProjectFiles = (): string[] => [
   ...listFiles('.', { recursive: false }),
-  ...['.ci', '.ci/bench', '.ci/stryker', '.ci/tools'].flatMap((directory) =>
+  ...['.ci', '.ci/bench', '.ci/checks', '.ci/stryker', '.ci/tools'].flatMap((directory) =>
     listFiles(directory, { recursive: false }),
   ),
   ...['.github', 'cli', 'docs', 'machines', 'runtime', 'test'].flatMap((directory) => listFiles(directory)),
