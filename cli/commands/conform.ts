@@ -89,8 +89,7 @@ async function checkWatchLog(machine: AnyStateMachine, file: string, state: Stat
       const violation = checker.check(change)
       if (violation === undefined) continue
       const first = createDiagnostic({ ...violation.diagnostic, atMs: change.atMs ?? 0 })
-      const tally = violations.get(violation.summary) ?? { first, location, count: 0 }
-      violations.set(violation.summary, tally)
+      const tally = violations.getOrInsertComputed(violation.summary, () => ({ first, location, count: 0 }))
       tally.count++
     }
   }

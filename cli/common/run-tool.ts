@@ -53,8 +53,7 @@ const PATH_START = /(?:[A-Za-z]:)?(?:[\\/][^\s'":\\/]+){2}/
 export function toRelativePaths(message: string): string {
   // A space or a quote ends a path, unless it is in the working directory or a folder above it.
   const starts: string[] = []
-  for (let folder = process.cwd(); /[\s'"]/.test(folder); folder = dirname(folder))
-    starts.push(folder.replaceAll(/\W/g, '\\$&'))
+  for (let folder = process.cwd(); /[\s'"]/.test(folder); folder = dirname(folder)) starts.push(RegExp.escape(folder))
   starts.push(PATH_START.source)
   const absolutePath = new RegExp(`(?<=[\\s'"(])(${starts.join('|')})[^\\s'":]*`, 'g')
   return message.replaceAll(absolutePath, (path, start) => (existsSync(start) ? toRelativePath(path) : path))

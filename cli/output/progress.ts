@@ -20,8 +20,7 @@ export function showProgress(print = printProgressSync): void {
     const [outermost] = work
     if (outermost === undefined) return
     const nowMs = performance.now()
-    const startMs = startTimesMs.get(outermost) ?? nowMs
-    startTimesMs.set(outermost, startMs)
+    const startMs = startTimesMs.getOrInsert(outermost, nowMs)
     if (nowMs - Math.max(startMs, printedAtMs) < INTERVAL_MS) return
     printedAtMs = nowMs
     print(`Still running: ${Array.from(work, (describe) => describe()).join('; ')}`)

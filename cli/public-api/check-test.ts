@@ -63,8 +63,7 @@ const baselineUsers = new WeakMap<object, Map<string, object>>()
 
 /** @throws {UsageError} When another call uses the baseline. Each would replace and accept the results of the other. */
 function claimBaseline(testFile: object, configFile: string, user: object): void {
-  const users = baselineUsers.get(testFile) ?? new Map<string, object>()
-  baselineUsers.set(testFile, users)
+  const users = baselineUsers.getOrInsertComputed(testFile, () => new Map<string, object>())
   if ((users.get(configFile) ?? user) !== user)
     throw new UsageError(
       `checkTest is called twice for ${configFile}, which has only one baseline. Give each version of your application a folder with its own config file.`,

@@ -33,8 +33,7 @@ const WRITE_OVERHEAD_BYTES = 256
  * its socket is readable, and would never see the others in a record.
  */
 function enqueueWrite(client: WebSocket, length: number, write: (done: () => void) => void): void {
-  const queue = writeQueues.get(client) ?? { last: Promise.resolve(), bytes: 0 }
-  writeQueues.set(client, queue)
+  const queue = writeQueues.getOrInsertComputed(client, () => ({ last: Promise.resolve(), bytes: 0 }))
   if (queue.bytes > MAX_RESPONSE_BACKLOG_BYTES) return client.terminate()
   queue.bytes += length + WRITE_OVERHEAD_BYTES
   queue.last = queue.last.then(async () => {

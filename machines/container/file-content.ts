@@ -15,9 +15,7 @@ const SNIFFED_BYTES = 512
 const textSizes = new WeakMap<FileContent, number>()
 
 function getTextSize(file: FileContent): number {
-  const size = textSizes.get(file) ?? encodeUtf8(file.content).length
-  textSizes.set(file, size)
-  return size
+  return textSizes.getOrInsertComputed(file, () => encodeUtf8(file.content).length)
 }
 
 /** The size that a script records counts characters, not bytes. */

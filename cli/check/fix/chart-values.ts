@@ -45,9 +45,7 @@ function listValuePrefixes(files: ReadonlyMap<string, string>, folder: string): 
 export function listChartValues(files: ReadonlyMap<string, string>, userValues: readonly string[]): ChartValue[] {
   const found = new Map<string, ChartValue>()
   const get = (path: readonly string[]): ChartValue => {
-    const value = found.get(JSON.stringify(path)) ?? { path, values: [], uses: [] }
-    found.set(JSON.stringify(path), value)
-    return value
+    return found.getOrInsertComputed(JSON.stringify(path), () => ({ path, values: [], uses: [] }))
   }
   const addTree = (path: readonly string[], value: unknown): void => {
     if (path.length > 0) get(path).values.push(value)

@@ -192,9 +192,7 @@ export class HelmValueFinder {
   }
 
   private parse(text: string): readonly ApiObject[] {
-    const objects = this.documents.get(text) ?? listObjects(parseLeniently(text))
-    this.documents.set(text, objects)
-    return objects
+    return this.documents.getOrInsertComputed(text, () => listObjects(parseLeniently(text)))
   }
 }
 

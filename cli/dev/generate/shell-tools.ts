@@ -24,7 +24,7 @@ function renderRows(): string[] {
   const namesByCells = new Map<string, string[]>()
   for (const name of Object.keys(TOOLS).sort()) {
     const cells = renderCells(name)
-    namesByCells.set(cells, [...(namesByCells.get(cells) ?? []), `\`${name}\``])
+    namesByCells.getOrInsert(cells, []).push(`\`${name}\``)
   }
   return [...namesByCells].map(([cells, names]) => `| ${names.join(', ')} ${cells}`)
 }

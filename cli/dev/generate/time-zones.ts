@@ -22,7 +22,7 @@ function listOffsetPeriods({ untils, offsets }: moment.MomentZone): number[][] {
 const namesByPeriods = new Map<string, string[]>()
 for (const name of moment.tz.names()) {
   const periods = JSON.stringify(listOffsetPeriods(moment.tz.zone(name) as moment.MomentZone))
-  namesByPeriods.set(periods, [...(namesByPeriods.get(periods) ?? []), name])
+  namesByPeriods.getOrInsert(periods, []).push(name)
 }
 const rows = [...namesByPeriods].map(
   ([periods, names]) => `  { names: ${JSON.stringify(names)}, periods: ${periods} },`,

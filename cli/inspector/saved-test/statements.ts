@@ -51,9 +51,7 @@ export class Variables {
 
   /** Returns the constant that holds a text, such as `webDeployment`. */
   declare(text: string): string {
-    const name = this.namesByText.get(text) ?? this.create(...describeManifests(text))
-    this.namesByText.set(text, name)
-    return name
+    return this.namesByText.getOrInsertComputed(text, () => this.create(...describeManifests(text)))
   }
 
   get declarations(): string[] {

@@ -249,8 +249,7 @@ export class OperatorSession implements RealTimePeer {
   private expireRequestFailures(): void {
     for (const { id, fault, owner, status, stop } of this.cluster.faults.list()) {
       if (!endsInRealTime({ fault, owner }) || status !== 'active') continue
-      const startedAt = this.failureStarts.get(id) ?? this.now()
-      this.failureStarts.set(id, startedAt)
+      const startedAt = this.failureStarts.getOrInsertComputed(id, () => this.now())
       if (this.now() - startedAt > FAILED_RETRIES.withinMs) stop()
     }
   }

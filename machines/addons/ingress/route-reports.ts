@@ -47,8 +47,7 @@ function listSplitHosts(caches: InformerCaches): SimulationGapOccurrence[] {
   return listIngressRoutes(caches).flatMap((route): SimulationGapOccurrence[] => {
     const { controller, host, routeId, loadBalancer } = route
     if (host === '' || loadBalancer === undefined) return []
-    const first = firstByHost.get(host) ?? route
-    firstByHost.set(host, first)
+    const first = firstByHost.getOrInsert(host, route)
     if (first.loadBalancer === loadBalancer) return []
     const rule = controller.id === 'alb' ? 'each Ingress without a common group' : 'each Ingress'
     const detail = `shares the host ${host} with ${first.routeId}, although ${rule} gets a load balancer of its own`

@@ -222,7 +222,7 @@ function* buildRole(session: Session): Steps<{ readonly rules: readonly object[]
     const { group, plural } = /^\*(?:\.|$)/.test(type)
       ? { group: type.slice(2), plural: '*' }
       : yield* session.resolveType(type)
-    resourcesByGroup.set(group, [...(resourcesByGroup.get(group) ?? []), [plural, ...subresource].join('/')])
+    resourcesByGroup.getOrInsert(group, []).push([plural, ...subresource].join('/'))
   }
   const rules = [...resourcesByGroup.keys()].sort().map((group) => ({
     apiGroups: [group],

@@ -13,11 +13,8 @@ const DEFAULT_IMAGE_SIZE_BYTES = 50_000_000
 
 /** Returns the metadata of a simulated image. It is memoized by name because many containers share an image. */
 export function getSimulatedImage(name: string, behaviours: readonly ImageProfile[]): Image {
-  const images = imageCache.get(behaviours) ?? new Map<string, Image>()
-  imageCache.set(behaviours, images)
-  const image = images.get(name) ?? createImage(name, behaviours)
-  images.set(name, image)
-  return image
+  const images = imageCache.getOrInsertComputed(behaviours, () => new Map<string, Image>())
+  return images.getOrInsertComputed(name, () => createImage(name, behaviours))
 }
 const imageCache = new WeakMap<readonly ImageProfile[], Map<string, Image>>()
 

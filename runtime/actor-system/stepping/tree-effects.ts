@@ -56,9 +56,7 @@ export class TreeEffects {
   }
 
   private getStack(root: Address): CallStack {
-    const stack = this.state.callStacks.get(root) ?? { frames: [], unstarted: new Map() }
-    this.state.callStacks.set(root, stack)
-    return stack
+    return this.state.callStacks.getOrInsertComputed(root, () => ({ frames: [], unstarted: new Map() }))
   }
 
   private createFrame(address: Address, effects: readonly Effect[], previous?: CallFrame): CallFrame {

@@ -241,9 +241,7 @@ export class ObjectReader {
 
   private getLiveList(store: MvccStore, prefix: string): LiveList {
     const key = this.findMember(store) + prefix
-    const list = this.liveLists.get(key) ?? new LiveList(prefix)
-    this.liveLists.set(key, list)
-    return list
+    return this.liveLists.getOrInsertComputed(key, () => new LiveList(prefix))
   }
 }
 

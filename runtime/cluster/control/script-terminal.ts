@@ -45,8 +45,7 @@ export class ScriptTerminal {
   get entries(): TerminalEntry[] {
     const changes = this.run.outcomes.flatMap((outcome, position) => {
       if (outcome.entry.type !== 'kubectl' || position < this.clearedCount) return []
-      const entry = this.changes.get(outcome) ?? describeCommand(outcome, this.redact)
-      this.changes.set(outcome, entry)
+      const entry = this.changes.getOrInsertComputed(outcome, () => describeCommand(outcome, this.redact))
       return { position, entry }
     })
     const all = [...this.questions, ...changes].sort((a, b) => a.position - b.position)

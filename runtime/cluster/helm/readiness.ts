@@ -48,9 +48,7 @@ export function createStatusReader(strategy: WaitStrategy) {
     if (resource === 'pods') return computeKstatus(resource, live, context)
     // Helm 4 watches only the objects of the release. It notices a pod's crash loop only if the pod's owner changes too.
     const version = `${live.metadata.uid} ${live.metadata.resourceVersion}`
-    const status = known.get(version) ?? computeWatchedStatus(resource, live, context)
-    known.set(version, status)
-    return status
+    return known.getOrInsertComputed(version, () => computeWatchedStatus(resource, live, context))
   }
 }
 

@@ -224,8 +224,9 @@ function planStages(
     const own = objects.filter((each) => ownersById.get(getManifestId(each)) === stage.owner)
     // Other paths may have been applied before the chart ever was. They decide only for a chart that has just hooks.
     const ofOwner = own.filter((each) => findOwner(each) === stage.owner)
-    const isUpgrade = upgradesByStage.get(stage.owner) ?? (ofOwner.length > 0 ? ofOwner : objects).some(wasApplied)
-    upgradesByStage.set(stage.owner, isUpgrade)
+    const isUpgrade = upgradesByStage.getOrInsertComputed(stage.owner, () =>
+      (ofOwner.length > 0 ? ofOwner : objects).some(wasApplied),
+    )
     return { stage, own, isUpgrade }
   })
 }

@@ -279,8 +279,9 @@ export class Traffic<Event extends EventObject = EventObject> {
     // A request that hangs is in no percentile yet, so an assertion has come too early if that request then fails.
     reportCounterRead(system, this.address, 'failed')
     if (context.last === undefined) throw createNoDataError(context, 'latencyMs')
-    const summary = latencySummaries.get(context.latency) ?? Object.freeze(summarizeLatency(context.latency))
-    latencySummaries.set(context.latency, summary)
+    const summary = latencySummaries.getOrInsertComputed(context.latency, () =>
+      Object.freeze(summarizeLatency(context.latency)),
+    )
     reportOtherRead(system, `${this.address} latency`, () => describeLatency(context, summary), context.input.startMs)
     return summary
   }

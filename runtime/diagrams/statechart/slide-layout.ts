@@ -127,8 +127,7 @@ export async function layoutViewSlides(view: StatechartView, styles = STYLES): P
     isIntact: areEdgesAttached,
     layOut: async (selected) => {
       const range = `${parts.indexOf(selected[0] as GraphPart)} ${selected.length}`
-      const page = views.get(range) ?? selectParts(view, selected)
-      views.set(range, page)
+      const page = views.getOrInsertComputed(range, () => selectParts(view, selected))
       return { ...(selected.length === parts.length ? whole : await layoutDraft(page)), page }
     },
   })

@@ -230,7 +230,7 @@ function findArrows(statechart: Statechart, steps: readonly StatechartState[], o
       const arrowExit = { label, isCompletion, trigger: awaited, isSidePath: isSideTransition(exit) }
       for (const target of findNextSteps(statechart, owners, exit.targets)) {
         const key = `${getNodeId(source)} > ${getNodeId(target)}`
-        if (target !== source) arrows.set(key, [...(arrows.get(key) ?? []), arrowExit])
+        if (target !== source) arrows.getOrInsert(key, []).push(arrowExit)
       }
     }
   return arrows

@@ -95,9 +95,7 @@ class ApplicationBuilder {
   }
 
   private getWorkload(key: string): string {
-    const workloadKey = this.workloadKeys.get(key) ?? findWorkloadKey(this.trace, key, this.step)
-    this.workloadKeys.set(key, workloadKey)
-    return workloadKey
+    return this.workloadKeys.getOrInsertComputed(key, () => findWorkloadKey(this.trace, key, this.step))
   }
 
   private addWorkloads(workloads: readonly KeyedObject[]): void {

@@ -52,8 +52,7 @@ const builders = new WeakMap<ClusterTrace, ChangeListBuilder>()
 
 /** Lists the changes of a trace, ordered by step. For a growing trace, each call only reads the new steps. */
 export function listChanges(trace: ClusterTrace): readonly Change[] {
-  const builder = builders.get(trace) ?? new ChangeListBuilder(trace)
-  builders.set(trace, builder)
+  const builder = builders.getOrInsertComputed(trace, () => new ChangeListBuilder(trace))
   return builder.update()
 }
 

@@ -13,8 +13,7 @@ export class TemplateHistory {
   addUpdate(before: ApiObject, after: ApiObject): boolean {
     const [previous, current] = [before, after].map((object) => (object as Partial<Deployment>).spec?.template)
     if (previous === undefined || deepEqual(previous, current)) return false
-    const templates = this.templatesByUid.get(after.metadata.uid) ?? []
-    this.templatesByUid.set(after.metadata.uid, templates)
+    const templates = this.templatesByUid.getOrInsert(after.metadata.uid, [])
     const findIndex = (template: unknown): number => templates.findIndex((each) => deepEqual(each, template))
     for (const template of [previous, current]) if (findIndex(template) < 0) templates.push(template)
     return findIndex(current) < findIndex(previous)

@@ -255,9 +255,7 @@ export function findLastTransition(trace: ClusterTrace, actor: number, step = In
   const getLabel = (i: number): string => {
     const id = steps[i] ?? -1
     const states = trace.steps[id]?.states
-    const label = labels.get(states) ?? getStateLabel(trace, actor, id)
-    labels.set(states, label)
-    return label
+    return labels.getOrInsertComputed(states, () => getStateLabel(trace, actor, id))
   }
   let index = Math.max(0, findLastAtMost(steps, step, Number))
   while (index > 0 && getLabel(index) === getLabel(index - 1)) index--

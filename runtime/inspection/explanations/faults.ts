@@ -9,8 +9,7 @@ function collectFacts(trace: ClusterTrace, step: number): Map<number, FaultFact>
   const startSteps = new Map<number, number>()
   for (const { id, step: changedAt, period } of trace.faults) {
     if (changedAt > step) break
-    const startStep = startSteps.get(id) ?? changedAt
-    startSteps.set(id, startStep)
+    const startStep = startSteps.getOrInsert(id, changedAt)
     if (period === undefined) facts.delete(id)
     else facts.set(id, { ...period, step: startStep })
   }

@@ -80,7 +80,7 @@ const indexChanges = memoizeByTrace((trace) => {
   const podWorkers = new Map<string, number[]>()
   for (const [id, actor] of actors.entries()) {
     const key = findPodOfWorker(actor)
-    if (key !== undefined) podWorkers.set(key, [...(podWorkers.get(key) ?? []), id])
+    if (key !== undefined) podWorkers.getOrInsert(key, []).push(id)
   }
 
   const changes = trace.isCluster ? listChanges(trace).filter(isWork) : []

@@ -192,8 +192,9 @@ export function listStatusSteps(trace: ClusterTrace, addresses: readonly string[
     let previous = ''
     for (const step of steps) {
       const states = trace.steps[step]?.states
-      const description = descriptions.get(states) ?? JSON.stringify(describeStates(trace, actor, step))
-      descriptions.set(states, description)
+      const description = descriptions.getOrInsertComputed(states, () =>
+        JSON.stringify(describeStates(trace, actor, step)),
+      )
       if (description !== previous) changes.add(step)
       previous = description
     }

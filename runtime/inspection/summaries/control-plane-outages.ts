@@ -77,8 +77,7 @@ export function describeEarlierOutages(trace: ClusterTrace, sinceMs: number, end
   for (const step of steps) {
     const nowMs = trace.getTimeMs(step)
     const outages = listOutages(trace, step)
-    for (const outage of outages)
-      open.set(outage.program, [...(open.get(outage.program) ?? []), { outage, startMs: nowMs }])
+    for (const outage of outages) open.getOrInsert(outage.program, []).push({ outage, startMs: nowMs })
     for (const [program, phases] of open) {
       if (outages.some((outage) => outage.program === program)) continue
       open.delete(program)

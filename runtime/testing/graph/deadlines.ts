@@ -103,9 +103,7 @@ const deadlinesByNode = /* @__PURE__ */ new WeakMap<ModelNode, Deadlines>()
 
 /** Returns JSON data that is equal for two nodes if their timers can fire in the same orders. */
 export function getDeadlines(node: ModelNode): Deadlines {
-  const deadlines = deadlinesByNode.get(node) ?? computeDeadlines(node)
-  deadlinesByNode.set(node, deadlines)
-  return deadlines
+  return deadlinesByNode.getOrInsertComputed(node, () => computeDeadlines(node))
 }
 
 /** Whether a timer or an event can arrive before any other timer of the node fires. */

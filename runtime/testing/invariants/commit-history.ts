@@ -74,9 +74,7 @@ export class EtcdCommitHistory {
       if (location === undefined) continue
       const [resource, path] = location
       const change = { revision, path, current: getStoredValue(kv), previous: getStoredValue(prev) }
-      const list = this.changesByResource.get(resource)
-      if (list === undefined) this.changesByResource.set(resource, [change])
-      else list.push(change)
+      this.changesByResource.getOrInsert(resource, []).push(change)
     }
     return undefined
   }

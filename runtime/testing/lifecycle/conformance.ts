@@ -39,8 +39,7 @@ export class ConformanceChecker {
       if (node.type === 'parallel' || node.type === 'history')
         throw new UsageError(`${node.id} is a ${node.type} state, which a lifecycle cannot have; use plain states`)
       if (node.type === 'compound') continue
-      for (const name of new Set([node.key, node.path.join('.')]))
-        this.states.set(name, [...(this.states.get(name) ?? []), node])
+      for (const name of new Set([node.key, node.path.join('.')])) this.states.getOrInsert(name, []).push(node)
     }
   }
 

@@ -95,8 +95,13 @@ export class ObservedLifecycle implements Lifecycle {
     this.existingStates.add(from ?? to)
     if (from === undefined || from === to) return
     const key = JSON.stringify([from, to, writer])
-    const stats = this.statsByTransition.get(key) ?? { from, to, writer, count: 0, durationsMs: [] }
-    this.statsByTransition.set(key, stats)
+    const stats = this.statsByTransition.getOrInsertComputed(key, () => ({
+      from,
+      to,
+      writer,
+      count: 0,
+      durationsMs: [],
+    }))
     stats.count++
     if (afterMs !== undefined) stats.durationsMs.push(afterMs)
   }

@@ -18,8 +18,7 @@ const rebuiltPrograms = new WeakMap<object, Set<string>>()
  * The run is inconclusive if that instance does not repeat its effects.
  */
 export function* runWithLeakCheck<Run extends FinishedRun>(search: object, task: Task<Run>): Task<Run> {
-  const rebuilt = rebuiltPrograms.get(search) ?? new Set()
-  rebuiltPrograms.set(search, rebuilt)
+  const rebuilt = rebuiltPrograms.getOrInsertComputed(search, () => new Set())
   const longestLogs = new Map<string, InputLog>()
   const stopObserving = InputLog.observe((log) => {
     const { hash } = log.program

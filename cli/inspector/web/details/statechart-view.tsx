@@ -52,12 +52,6 @@ const getCaches = memoizeByIdentity((_statechart: Statechart) => ({
   layouts: new Map<string, Promise<StatechartLayout>>(),
 }))
 
-function getOrCompute<T>(cache: Map<string, T>, key: string, compute: () => T): T {
-  const value = cache.get(key) ?? compute()
-  cache.set(key, value)
-  return value
-}
-
 /** A layout is too slow to follow each move of a divider. */
 const RESIZE_DELAY_MS = 150
 
@@ -129,11 +123,11 @@ function useChart(
     let isCurrent = true
     const { forms, layouts } = getCaches(statechart)
     const layOut = async () => {
-      const form = wanted ?? (await getOrCompute(forms, place, () => chooseChartForm(statechart, focus, panel)))
+      const form = wanted ?? (await forms.getOrInsertComputed(place, () => chooseChartForm(statechart, focus, panel)))
       const labelled = form === 'outline' ? taken : []
       const revealed = form === 'full' ? marked : []
       const room = form === 'flow' ? { ...panel, height: panel.height - FLOW_LINES_HEIGHT_PX } : panel
-      const layout = await getOrCompute(layouts, `${place} ${form} ${labelled} ${revealed}`, () =>
+      const layout = await layouts.getOrInsertComputed(`${place} ${form} ${labelled} ${revealed}`, () =>
         layoutChartForm(statechart, focus, form, room, labelled, revealed),
       )
       if (!isCurrent) return

@@ -213,8 +213,7 @@ export class Page {
     if (last !== undefined && command.type !== 'kubectl' && deepEqual(last.command, command)) return last.reply
     if (last === undefined || !QUEUED_COMMANDS.has(command.type))
       return Promise.reject(new Error('The cluster is still busy. Try again in a moment.'))
-    let settle!: QueuedCommand['settle']
-    const reply = new Promise<CommandReply>((resolve) => void (settle = resolve))
+    const { promise: reply, resolve: settle } = Promise.withResolvers<CommandReply>()
     this.queue.push({ command, reply, settle })
     this.store.notify()
     return reply

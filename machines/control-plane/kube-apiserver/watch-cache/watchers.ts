@@ -106,9 +106,7 @@ function collectScopedChanges(
       forEachInScope(index, scope, (watcher) => {
         const change = watcher.after < event.revision ? convertToWatchEvent(watcher.selection, event) : undefined
         if (change === undefined) return
-        const list = changes.get(watcher.stream)
-        if (list === undefined) changes.set(watcher.stream, [change])
-        else list.push(change)
+        changes.getOrInsert(watcher.stream, []).push(change)
       })
     }
   }

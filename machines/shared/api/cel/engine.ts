@@ -197,9 +197,7 @@ function resolveTypeName(
   typeNames: Map<CelTypeDeclaration, string>,
 ): string {
   if (typeof declared === 'string') return declared
-  const typeName = typeNames.get(declared) ?? registerType(environment, path, declared, typeNames)
-  typeNames.set(declared, typeName)
-  return typeName
+  return typeNames.getOrInsertComputed(declared, () => registerType(environment, path, declared, typeNames))
 }
 
 function registerType(

@@ -35,7 +35,7 @@ export function describeUntoleratedTaints(
     const taint = findUntoleratedTaint(spec.tolerations, node.spec?.taints ?? [])
     if (taint === undefined) continue
     const text = `${taint.key}${taint.value ? `=${taint.value}` : ''}:${taint.effect}`
-    nodesByTaint.set(text, [...(nodesByTaint.get(text) ?? []), node.metadata.name])
+    nodesByTaint.getOrInsert(text, []).push(node.metadata.name)
   }
   const taints = [...nodesByTaint].map(
     ([taint, names]) => `${taint} on ${names.length === 1 ? names[0] : `${names.length} nodes`}`,

@@ -78,9 +78,7 @@ const getPrinters = memoize(
 )
 
 function getPrinter(printers: Printers, type: string): Printer {
-  const printer = printers.byType.get(type) ?? buildPrinter(printers, type)
-  printers.byType.set(type, printer)
-  return printer
+  return printers.byType.getOrInsertComputed(type, () => buildPrinter(printers, type))
 }
 
 /** Returns a printer that prefixes the Go type: `(type)value`. */

@@ -38,9 +38,7 @@ export function resolveFeatures({
 } = {}): Features {
   const overrides = Object.entries(featureGates).sort(compareKeys)
   const key = [release, ...overrides].join()
-  const features = featuresByKey.get(key) ?? { release, gates: Object.fromEntries(overrides) }
-  featuresByKey.set(key, features)
-  return features
+  return featuresByKey.getOrInsertComputed(key, () => ({ release, gates: Object.fromEntries(overrides) }))
 }
 
 const DEFAULT_FEATURES = resolveFeatures()

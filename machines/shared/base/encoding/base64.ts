@@ -1,5 +1,4 @@
 /** Base64 with the leniency and the error offsets of Go's `base64.StdEncoding`. */
-import { base64 as codec } from '@scure/base'
 
 const ENCODER = new TextEncoder()
 
@@ -18,15 +17,13 @@ export function decodeUtf8(bytes: Uint8Array): string | undefined {
 
 /** Encodes bytes, or a string as UTF-8. */
 export const encodeBase64 = (data: string | Uint8Array): string =>
-  codec.encode(typeof data === 'string' ? encodeUtf8(data) : data)
+  (typeof data === 'string' ? encodeUtf8(data) : data).toBase64()
 
 /** Decodes base64. For invalid input, returns no bytes and the offset that Go reports. */
 export function decodeBase64(encoded: string): { readonly bytes: Uint8Array; readonly errorOffset?: number } {
   const errorOffset = findBase64ErrorOffset(encoded)
   if (errorOffset !== undefined) return { bytes: new Uint8Array(), errorOffset }
-  const compact = encoded.replace(/[\r\n]/g, '')
-  // Go ignores non-zero bits before the padding and the codec rejects them, so decode the padding as data and drop it.
-  return { bytes: codec.decode(compact.replaceAll('=', 'A')).slice(0, getBase64DecodedLength(compact)) }
+  return { bytes: Uint8Array.fromBase64(encoded) }
 }
 
 /** Returns the number of bytes that a base64 string decodes to. */

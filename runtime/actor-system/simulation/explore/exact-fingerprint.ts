@@ -55,9 +55,7 @@ export class ExactFingerprinter implements SearchFingerprinter {
   }
 
   private identify(reference: Reference): number {
-    const identity = this.identities.get(reference) ?? this.identities.size
-    this.identities.set(reference, identity)
-    return identity
+    return this.identities.getOrInsert(reference, this.identities.size)
   }
 
   private describe(system: ActorSystem): DataDescription {
@@ -71,8 +69,7 @@ export class ExactFingerprinter implements SearchFingerprinter {
 
   private detectChange(instance: Reference): void {
     const fields = Object.values(instance)
-    const original = this.instanceFields.get(instance) ?? fields
-    this.instanceFields.set(instance, original)
+    const original = this.instanceFields.getOrInsert(instance, fields)
     if (fields.length !== original.length || fields.some((field, i) => !Object.is(field, original[i])))
       this.changedClass ??= instance.constructor?.name ?? 'a class'
   }

@@ -54,7 +54,7 @@ export function listExternalCallRows(
       const { args = [] } = (trace.getDetails(step).event ?? {}) as Partial<ExternalRequest>
       argumentsByCall.set(call, formatValues(args))
     } else if (!isAtCallee && actor >= 0 && getComponent(sender) === call.callee)
-      responseSteps.set(call, [...(responseSteps.get(call) ?? []), step])
+      responseSteps.getOrInsert(call, []).push(step)
   }
   const hasSucceeded = (call: Change): boolean =>
     (responseSteps.get(call) ?? []).some(

@@ -39,8 +39,7 @@ const getNames = memoizeByTrace((trace): ReadonlyMap<string, Name> => {
   const pods = listLives(trace, 'pods').sort(
     (a, b) => isNew(a.key) - isNew(b.key) || getFirstStep(a.key) - getFirstStep(b.key),
   )
-  const ranks = ranksByTrace.get(trace) ?? new Map<string, number>()
-  ranksByTrace.set(trace, ranks)
+  const ranks = ranksByTrace.getOrInsertComputed(trace, () => new Map<string, number>())
   for (const { key } of pods) if (!ranks.has(key)) ranks.set(key, ranks.size)
   pods.sort((a, b) => (ranks.get(a.key) ?? 0) - (ranks.get(b.key) ?? 0))
   const names = new Map<string, Name>()
@@ -109,8 +108,7 @@ function listUsedNames(trace: ClusterTrace, texts: readonly string[]): ShortName
   return [...getNames(trace).values()]
     .filter(({ short }) => words.has(short))
     .map(({ short, full, colourKey }) => {
-      const colourIndex = colours.get(colourKey) ?? colours.size
-      colours.set(colourKey, colourIndex)
+      const colourIndex = colours.getOrInsert(colourKey, colours.size)
       return { short, full, colourIndex }
     })
 }

@@ -143,9 +143,10 @@ export class StaleFields {
   }
 
   private list(object: ApiObject): ReadonlyMap<string, StaleField> {
-    const fields = this.known.get(object) ?? new Map([...this.listUnwritten(object), ...this.compare(object)])
-    this.known.set(object, fields)
-    return fields
+    return this.known.getOrInsertComputed(
+      object,
+      () => new Map([...this.listUnwritten(object), ...this.compare(object)]),
+    )
   }
 
   private listUnwritten(object: ApiObject): [string, StaleField][] {

@@ -24,8 +24,7 @@ export function createActorLoopSink(): TraceSink {
     if (write !== undefined) actors.get(findActorOfUser(write.context.request.user))?.observeWrite(write)
     if (!isXStateSnapshot(snapshots.after)) return
     const { root } = snapshots.after.identity
-    const actor = actors.get(root) ?? new ObservedActor(root)
-    actors.set(root, actor)
+    const actor = actors.getOrInsertComputed(root, () => new ObservedActor(root))
     actor.observeStep(record, snapshots)
   }
 }

@@ -83,9 +83,7 @@ export class WriteLoopDetector {
   }
 
   private getOrCreateActor(root: Address): Writer {
-    const writer = this.actors.get(root) ?? new Writer(`the actor ${root}`)
-    this.actors.set(root, writer)
-    return writer
+    return this.actors.getOrInsertComputed(root, () => new Writer(`the actor ${root}`))
   }
 }
 

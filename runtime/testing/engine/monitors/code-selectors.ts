@@ -35,8 +35,7 @@ export class CodeSelectors {
     }
     return [...this.selectors].map(([key, { resource, labelSelector }]) => {
       const id = `selector of code ${key}`
-      const labels = labelsByResource.get(resource) ?? listLabels(resource)
-      labelsByResource.set(resource, labels)
+      const labels = labelsByResource.getOrInsertComputed(resource, () => listLabels(resource))
       const unknown = labelSelector.split(',').filter((term) => !labels.has(term) && !/[!()<>\s]/.test(term))
       const meant = unknown.flatMap((term) => [...labels].find((label) => isSlip(term, label)) ?? [])[0]
       if (meant === undefined) return { id, problem: undefined }

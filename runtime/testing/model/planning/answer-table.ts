@@ -41,8 +41,11 @@ export class AnswerTable {
     if (known !== undefined) return known
     const history = Object.values<AnyStateNode[]>(snapshot.historyValue).flatMap((states) => states.map(({ id }) => id))
     const key = JSON.stringify([listActiveKeys(snapshot), fingerprintValue(snapshot.context), history.sort()])
-    const row = this.rowsByKey.get(key) ?? { id: this.rowsByKey.size, snapshot, reactions: new Map() }
-    this.rowsByKey.set(key, row)
+    const row = this.rowsByKey.getOrInsertComputed(key, () => ({
+      id: this.rowsByKey.size,
+      snapshot,
+      reactions: new Map(),
+    }))
     this.rowsBySnapshot.set(snapshot, row)
     return row
   }

@@ -78,8 +78,7 @@ export class IgnoredEvents {
       for (const [i, { state }] of path.entries()) {
         // Random walks rarely repeat a context or a payload, so those do not count as differences.
         const stateKey = isRandom ? formatStateValue(state.value) : state
-        const insertions = insertionsByState.get(stateKey) ?? new Set<string>()
-        insertionsByState.set(stateKey, insertions)
+        const insertions = insertionsByState.getOrInsertComputed(stateKey, () => new Set<string>())
         for (const edge of listEdges(state)) {
           const insertion = [edge, path[i + 1]].map((each) => (isRandom ? each?.event.type : each?.key)).join('\n')
           if (insertions.has(insertion)) continue
@@ -135,8 +134,7 @@ export class IgnoredEvents {
     const { stopWhen, filterEvents } = this.settings
     // A machine that has ended takes no step, not even by a transition of its root.
     if (state.status !== 'active') return !stopWhen?.(state) && (filterEvents?.(state, event) ?? true)
-    const node = this.nodes.get(state) ?? startMachine(this.settings.machine, undefined, state)
-    this.nodes.set(state, node)
+    const node = this.nodes.getOrInsertComputed(state, () => startMachine(this.settings.machine, undefined, state))
     return tryStep(this.settings, node, { event })?.transitions.length === 0
   }
 }

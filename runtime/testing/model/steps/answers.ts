@@ -88,8 +88,7 @@ export function findExpectedAnswer(test: ParsedModelTest, path: PlannedPath): Ex
   if (from === undefined || step.overlap !== undefined) return undefined
 
   const { event } = step
-  const transitions = transitionsByStep.get(step) ?? listStepTransitions(test.machine, from, step)
-  transitionsByStep.set(step, transitions)
+  const transitions = transitionsByStep.getOrInsertComputed(step, () => listStepTransitions(test.machine, from, step))
   const values = computeAnswers(transitions, from.state, event)
   if (values.length === 0) return undefined
 

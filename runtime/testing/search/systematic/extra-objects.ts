@@ -77,8 +77,7 @@ export function listPeriodicResources(observer: WriteObserver, controllers: read
     if (scriptWrites.includes(write)) lastCreationsMs.clear()
     if (!creations.includes(write)) continue
     const previousMs = lastCreationsMs.get(resource) ?? Infinity
-    if (previousMs < timerExpiredAtMs)
-      intervalsMs.set(resource, [...(intervalsMs.get(resource) ?? []), atMs - previousMs])
+    if (previousMs < timerExpiredAtMs) intervalsMs.getOrInsert(resource, []).push(atMs - previousMs)
     lastCreationsMs.set(resource, atMs)
   }
   return [...intervalsMs].flatMap(([resource, intervals]) => {

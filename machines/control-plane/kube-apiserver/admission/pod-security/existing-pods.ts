@@ -60,9 +60,7 @@ function summarizeViolations(
   for (const pod of pods) {
     const reasons = findPodSecurityViolations(pod, standard, features).map(({ reason }) => reason)
     if (reasons.length === 0) continue
-    const names = podsByReasons.get(reasons.join(', '))
-    if (names === undefined) podsByReasons.set(reasons.join(', '), [pod.metadata.name])
-    else names.push(pod.metadata.name)
+    podsByReasons.getOrInsert(reasons.join(', '), []).push(pod.metadata.name)
   }
   return [...podsByReasons].map(([reasons, names]) => `${formatPodNames(names)}: ${reasons}`).sort()
 }

@@ -61,11 +61,8 @@ function buildV2Document(profile: ApiProfile): JsonObject {
 const cacheByProfile = new WeakMap<ApiProfile, Map<string, unknown>>()
 
 function getOrCompute<T>(profile: ApiProfile, name: string, compute: () => T): T {
-  const cache = cacheByProfile.get(profile) ?? new Map<string, unknown>()
-  cacheByProfile.set(profile, cache)
-  const document = cache.get(name) ?? compute()
-  cache.set(name, document)
-  return document as T
+  const cache = cacheByProfile.getOrInsertComputed(profile, () => new Map<string, unknown>())
+  return cache.getOrInsertComputed(name, compute) as T
 }
 
 const getGroupVersionPath = ({ group, version }: ResourceInfo): string =>

@@ -146,7 +146,7 @@ function attachVolume(pass: Pass, desired: VolumeToAttach): void {
 function updateNodeStatuses({ state, effects }: Pass): void {
   const volumesByNode = new Map(state.reported.keys().map((node): [string, string[]] => [node, []]))
   for (const { node, volume, state: attachState } of state.attached.values())
-    if (attachState === 'attached') volumesByNode.set(node, [...(volumesByNode.get(node) ?? []), volume])
+    if (attachState === 'attached') volumesByNode.getOrInsert(node, []).push(volume)
   for (const [node, volumes] of volumesByNode) {
     const reported = state.reported.get(node)
     if (state.reporting.has(node) || volumes.join() === reported?.toSorted().join()) continue

@@ -14,9 +14,7 @@ export const groupDaemonPodsByNode = memoizeByIdentity((pods: SortedMap<Pod>): P
   pods.forEach((pod) => {
     const node = isTerminating(pod) && isPodTerminal(pod) ? undefined : getTargetNodeName(pod)
     if (node === undefined) return
-    const nodePods = nodes.get(node)
-    if (nodePods === undefined) nodes.set(node, [pod])
-    else nodePods.push(pod)
+    nodes.getOrInsert(node, []).push(pod)
   })
   for (const nodePods of nodes.values()) if (nodePods.length > 1) nodePods.sort(compareByScheduledThenAge)
   return nodes

@@ -90,8 +90,7 @@ function addToGroup(
   ready: boolean,
 ): void {
   const key = toGroupKey(ports, addressType)
-  const group = desired.get(key) ?? { ports, addressType, endpoints: new Map() }
-  desired.set(key, group)
+  const group = desired.getOrInsertComputed(key, () => ({ ports, addressType, endpoints: new Map() }))
   const endpoint = addressToEndpoint(address, ready)
   group.endpoints.set(getEndpointIdentity(endpoint), endpoint)
 }

@@ -96,7 +96,7 @@ function planZoneTransfers(allocations: ZoneAllocations, counts: CountsByZone): 
     if (excess < 0.5 || deficit < 0.5 || (excess < 1 && deficit < 1)) return transfers
     surplus.set(from, excess - 1)
     surplus.set(to, 1 - deficit)
-    transfers.set(from, [...(transfers.get(from) ?? []), to])
+    transfers.getOrInsert(from, []).push(to)
   }
 }
 /** Returns the zone with the largest surplus (`sign` 1) or deficit (`sign` -1). */
