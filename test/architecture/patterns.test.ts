@@ -46,7 +46,8 @@ test('each override of the linter applies to a file', () => {
 })
 
 test('each pattern of knip matches a file', async () => {
-  const { entry, project } = await importConfig<{ entry: string[]; project: string[] }>('knip.config.js')
+  const config = await importConfig<{ workspaces: { '.': { entry: string[]; project: string[] } } }>('knip.config.js')
+  const { entry, project } = config.workspaces['.']
   expect(listUnmatchedGlobs([...entry, ...project].map((glob) => glob.replace(/!$/, '')))).toEqual([])
 })
 

@@ -87,7 +87,7 @@ export class TestControlPlane {
         'content-type': 'application/json',
       })
       const chunks: Buffer[] = []
-      stream.on('error', reject).on('data', (chunk) => chunks.push(chunk))
+      stream.on('error', reject).on('data', (chunk: Buffer) => chunks.push(chunk))
       stream.on('response', (headers) =>
         stream.on('end', () => resolve({ status: Number(headers[':status']), headers, body: Buffer.concat(chunks) })),
       )

@@ -1,6 +1,6 @@
 /** `npm run durations`: copies the times of the long test files from the reports of a whole `.ci/run`. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import type { JsonTestResults } from 'vitest/reporters'
+import type { JsonTestResults } from 'vitest/node'
 import { toRepositoryPath } from './sequencer.ts'
 
 const MIN_SECONDS = 3

@@ -47,12 +47,12 @@ export async function measureDoorProperties(count: number): Promise<number> {
     },
   })
   const setup = () => ({ model: { isOpen: false }, real: { isOpen: false } })
-  return measureCpu(() => {
+  return measureCpu(async () => {
     for (let seed = 0; seed < count; seed++) {
       const moves = [fc.constant(moveDoor(true)), fc.constant(moveDoor(false))]
       const walks = fc.commands(moves, { maxCommands: MAX_COMMANDS, size: 'max' })
       const property = fc.property(walks, (walk) => fc.modelRun(setup, walk))
-      fc.assert(property, { seed })
+      await fc.assert(property, { seed })
     }
     assert.ok(steps >= count * MIN_DOOR_STEPS, `only ${steps} steps ran`)
   })

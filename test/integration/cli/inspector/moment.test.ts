@@ -126,6 +126,6 @@ test('Why and Steps date the failure of a command at its end', () => {
   assert(line)
   expect(line.text).toMatch(/^the command failed: .*timed out/)
   expect(line.atMs - setbacks.getTimeMs(start)).toBeGreaterThanOrEqual(20_000)
-  const entry = listEntries(setbacks, { source: 'playground' }).find(({ step }) => step === start)
+  const entry = listEntries(setbacks, { source: 'playground', title: '' }).find(({ step }) => step === start)
   expect(entry?.resultStep).toBe(line.step)
 })

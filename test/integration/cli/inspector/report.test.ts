@@ -81,7 +81,7 @@ test('the report of a matcher has the warnings that the matcher has printed', as
   cluster.kubectl.patch('deployment/web', { spec: { replicaz: 3 } })
   const message = matchers.toBecomeReady.call(expect.getState(), cluster, { within: '5s' }).message()
   // The report is written only when the test fails, which this one does not.
-  await context.task.onFailed?.pop()?.(context)
+  await (context.task as { onFailed?: ((context: object) => unknown)[] }).onFailed?.pop()?.(context)
   const printed = String(warn.mock.lastCall).split('\n')
   expect(printed[0]).toContain('WARN')
   expect(readReport(/Inspect: (.*)/.exec(message)?.[1] ?? '').caveats).toEqual(expect.arrayContaining(printed))

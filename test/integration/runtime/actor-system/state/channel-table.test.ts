@@ -10,9 +10,9 @@ const createChannel = (number: number): OpenChannel => ({
   kind: 'call',
 })
 
-test('finds channels by name and number and lists them oldest first, at any size', () => {
+test('finds channels by name and number and lists them oldest first, at any size', async () => {
   const closing = fc.array(fc.nat(99), { maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 60 }), closing, (opened, closed) => {
       let table = ChannelTable.empty
       let expected: readonly OpenChannel[] = []

@@ -112,8 +112,8 @@ function selectNode(info: ReturnType<typeof toPodInfo>, cache: SchedulerCache): 
     : findHighestScoringNodes(feasible, runScorePlugins(info, cache, feasible).totals)[0]?.name
 }
 
-test('a scheduled pod fits its node, and an unschedulable pod fits no node', () => {
-  fc.assert(
+test('a scheduled pod fits its node, and an unschedulable pod fits no node', async () => {
+  await fc.assert(
     fc.property(nodeModels, podModels, (generatedNodes, generatedPods) => {
       const list = generatedNodes.map((nodeModel, i) => ({ ...nodeModel, name: `n${i}` }))
       const getZone = (name: string) => list.find((nodeModel) => nodeModel.name === name)?.zone ?? ''

@@ -184,7 +184,7 @@ test.for<[keyof typeof MACHINES, object]>([
   },
 )
 
-test.for(Object.entries(MACHINES))('in %s, adding checks removes no path and no event', ([, machine]) => {
+test.for(Object.entries(MACHINES))('in %s, adding checks removes no path and no event', async ([, machine]) => {
   const keys = [
     '*',
     ...listStateNodes(machine)
@@ -195,7 +195,7 @@ test.for(Object.entries(MACHINES))('in %s, adding checks removes no path and no 
   const listPaths = (checks: object) => planModelTest({ ...createModel(machine), ...checks }).paths.map(formatPath)
   const toChecks = (names: readonly string[]) => Object.fromEntries(names.map((name) => [name, () => true]))
   const unchecked = listPaths({})
-  assert(
+  await assert(
     property(subarray(keys), subarray(keys), (states, assertions) => {
       expect(listPaths({ states: toChecks(states), assertions: toChecks(assertions) })).toEqual(unchecked)
     }),

@@ -92,8 +92,8 @@ const change: fc.Arbitrary<Change> = fc.record({
   node: fc.nat(2),
 })
 
-test('after any sequence of changes the cache equals one built from scratch', () => {
-  fc.assert(
+test('after any sequence of changes the cache equals one built from scratch', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 40 }), (changes) => {
       const pods = new Map<string, Pod>()
       const nodes = new Map<string, Node>()

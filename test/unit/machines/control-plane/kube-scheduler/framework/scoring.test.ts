@@ -19,9 +19,9 @@ test('returns all nodes with the highest score', () => {
   expect(byPlugin['NodeResourcesFit']?.raw).toEqual([81, 87, 87])
 })
 
-test('scores do not depend on the order in which nodes were added', () => {
+test('scores do not depend on the order in which nodes were added', async () => {
   const cpus = fc.array(fc.integer({ min: 1, max: 8 }), { minLength: 2, maxLength: 12 })
-  fc.assert(
+  await fc.assert(
     fc.property(cpus, (list) => {
       const nodes = list.map((cpu, i) => nodeWithCpu(`n${i}`, `${cpu}`))
       const outcome = (cache: SchedulerCache) => {

@@ -217,7 +217,7 @@ test('only lower-priority pods lose their nomination', () => {
   ])
 })
 
-test('victims always have lower priority and form a minimal set', () => {
+test('victims always have lower priority and form a minimal set', async () => {
   const others = fc.array(
     fc.record({ priority: fc.integer({ min: 0, max: 5 }), cpu: fc.integer({ min: 1, max: 3 }) }),
     {
@@ -225,7 +225,7 @@ test('victims always have lower priority and form a minimal set', () => {
       maxLength: 6,
     },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(others, fc.integer({ min: 1, max: 8 }), (list, requestedCpu) => {
       const pods = list.map((item, i) => runningPod(`p${i}`, item.priority, undefined, `${item.cpu}`))
       const cache = makeSchedulerCache(

@@ -92,9 +92,9 @@ describe('the scheduling queue', () => {
   })
 })
 
-test('after any sequence of operations a pod is in exactly one sub-queue', () => {
+test('after any sequence of operations a pod is in exactly one sub-queue', async () => {
   const step = fc.record({ what: fc.nat(6), pod: fc.nat(3) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       let queue = EMPTY_SCHEDULING_QUEUE
       steps.forEach(({ what, pod: n }, at) => {

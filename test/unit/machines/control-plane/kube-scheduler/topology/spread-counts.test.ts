@@ -36,8 +36,8 @@ const web = (name: string, nodeName?: string) =>
     } as object),
   )
 
-test('merging tracks the two lowest pod counts and the number of domains at the minimum', () => {
-  fc.assert(
+test('merging tracks the two lowest pod counts and the number of domains at the minimum', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(4), { minLength: 1, maxLength: 8 }), (counts) => {
       const stats = counts.map(singleDomain).reduce(mergeTopologyDomainStats, EMPTY_TOPOLOGY_DOMAIN_STATS)
       const sorted = [...counts].sort((a, b) => a - b)

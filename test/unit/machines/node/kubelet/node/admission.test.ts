@@ -109,9 +109,9 @@ test('counts the largest init container plus the sidecars that precede it', () =
   )
   expect(computePodResourceUsage(initPod).amounts['cpu']).toBe(5_100)
 })
-test('subtracting usage reverses adding it', () => {
+test('subtracting usage reverses adding it', async () => {
   const amount = fc.record({ cpu: fc.nat(9).map(String), memory: fc.nat(9).map(String) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(amount, { maxLength: 5 }), (requests) => {
       const usages = requests.map((request) => computePodResourceUsage(podWithRequests(request)))
       const remaining = usages.reduce(subtractResourceUsage, usages.reduce(addResourceUsage, EMPTY_RESOURCE_USAGE))
