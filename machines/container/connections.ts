@@ -71,6 +71,12 @@ export function handleConnection(
   return [change, response, [...effects, ...notes]]
 }
 
+/** Answers a call whose connection a Node.js program has accepted, which may have changed the program's state. */
+export function answerForProgram({ faults }: ContainerContext): ConnectionResult {
+  if (faults.isPaused) return [{}, 'no-response', []]
+  return [{}, { status: undefined, body: undefined, isHealthy: true, callSummary: { isStateful: true } }, []]
+}
+
 /** Probes are left out, because the log would otherwise depend on which of them were skipped as idle time. */
 export function logRequest(
   context: ContainerContext,

@@ -20,6 +20,7 @@ import type { ExecResult } from '#protocol/cri'
 import { evictionManagerActor } from '#protocol/kubelet'
 import { type ContainerUsage, type ContainerUsageChanged, NO_MEMORY_OR_DISK_USAGE } from '#protocol/node-pressure'
 import type { ProgramCrash } from '#protocol/program'
+import type { RequestCosts } from '#protocol/request-costs'
 import type {
   ContainerExitStatus,
   ContainerInput,
@@ -60,6 +61,7 @@ import {
   resolveContainerProgram,
   toMountedVolume,
 } from './program.ts'
+import { findRequestCosts } from './request-costs.ts'
 import type { PendingContainerCaller, QueuedResponse, ResponseDue } from './responses.ts'
 import { reportVolumeChanges, type VolumeHolders, withVolumeChange } from './shared-volumes.ts'
 import {
@@ -93,6 +95,8 @@ export interface ContainerContext
     ActiveFaults,
     UnknownAddresses {
   readonly program: ContainerProgram
+  /** Set if the container's description has a `requestTime` or a `cpuPerRequest`. */
+  readonly costs?: RequestCosts
   readonly shell: ShellState
   readonly loopDetector: ShellIdleLoopDetector
   /** The period of the script's idle loop, if one was detected. No timer is set while the script is in it. */
@@ -174,6 +178,7 @@ export function createContainerContext(containerInput: ContainerInput, clock: Ho
   // Building the environment copies every Service variable, so it is left out where nothing reads it.
   const variables = dependsOn.length === 0 ? {} : getProcessEnvironment({ program, ...input }).variables
   const { declared, ...unknown } = resolveDependencies(dependsOn, variables, input.config.origin)
+  const costs = findRequestCosts(containerInput, program)
   const startCalls = declared.some(({ atStart }) => atStart) ? 'notMade' : 'done'
   return {
     program,
@@ -192,6 +197,7 @@ export function createContainerContext(containerInput: ContainerInput, clock: Ho
     log: [],
     exit: undefined,
     ...input,
+    ...(costs && { costs }),
     ...(unknown.unknownAddresses.length > 0 && unknown),
     ...(declared.length > 0 && { dependencies: { declared, sequences: SortedMap.of(), callCount: 0, startCalls } }),
   }

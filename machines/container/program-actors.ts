@@ -14,9 +14,12 @@ import type { ContainerContext } from './container-context.ts'
 /** The profile states that the objects get created, so RBAC does not apply. */
 export const PROGRAM_USER = { name: 'container-profile', groups: ['system:masters', 'system:authenticated'] }
 
-export function spawnProgramActors({ program, network, config }: ContainerContext, self: Address): Effect[] {
+export function spawnProgramActors({ program, network, config, costs }: ContainerContext, self: Address): Effect[] {
   const { actor, creates = [], labels: ownLabels } = program.behaviour
-  const effects = actor === undefined ? [] : [spawnProfileActor(self, actor.machine, { ...actor.input, network })]
+  const effects =
+    actor === undefined
+      ? []
+      : [spawnProfileActor(self, actor.machine, { ...actor.input, network, ...(costs && { costs }) })]
   const { apiserver, origin, labels } = config
   const pod = {
     resource: 'pods',

@@ -3,6 +3,7 @@
 import { SortedMap } from '#actor-model/base/sorted-map'
 import {
   type ActionResult,
+  type Address,
   type Effect,
   type EventDeliveryMetadata,
   getAddressHost,
@@ -22,6 +23,7 @@ import {
   addPacketHop,
   costsCpu,
   type FailureCause,
+  isCall,
   offerPacketToNextListener,
   type Packet,
   type PacketOutcome,
@@ -29,10 +31,18 @@ import {
   replyToPacket,
   toHttpHeaders,
 } from '#protocol/packet'
+import { noteIgnoredCosts } from '#protocol/request-costs'
 import { LISTEN_BACKLOG } from '#protocol/workload'
 import { recordContainerSimulationGap } from './assumptions.ts'
 import { getTimeToHealthChangeMs } from './behaviour.ts'
-import { type ConnectionOutcome, handleConnection, isServedByProfile, logRequest, ownsPort } from './connections.ts'
+import {
+  answerForProgram,
+  type ConnectionOutcome,
+  handleConnection,
+  isServedByProfile,
+  logRequest,
+  ownsPort,
+} from './connections.ts'
 import {
   applyShellResult,
   type ContainerContext,
@@ -68,6 +78,7 @@ import { getClientAddress, listNetworkWaits, spawnNetworkClient } from './networ
 import { isLoopback } from './network/resolver.ts'
 import type { RequestFinished, RequestResult } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
+import { hasRequestCost, NEGLIGIBLE_REQUEST_MS } from './request-costs.ts'
 import {
   createFaultResponse,
   describeServer,
@@ -429,8 +440,10 @@ function toWebRequest(context: ContainerContext, packet: Packet): LoggedRequest 
   }
 }
 
-/** A request time up to this is covered by the network latency, which saves a timer. */
-const NEGLIGIBLE_REQUEST_MS = 1
+function passOnDnsQuery({ program, faults }: ContainerContext, query: Packet, self: Address): readonly Effect[] {
+  if (program.role !== 'coredns') return [offerPacketToNextListener(query)]
+  return faults.isPaused ? [] : [send(corednsActor.at(getAddressHost(self)), query)]
+}
 
 export function handleContainerPacket(
   context: ContainerContext,
@@ -438,10 +451,9 @@ export function handleContainerPacket(
   delivery: EventDeliveryMetadata,
 ): ActionResult<ContainerContext> {
   const { payload, port } = received
-  if (payload.kind === 'dns' && context.program.role === 'coredns' && !context.faults.isPaused)
-    return [{}, send(corednsActor.at(getAddressHost(delivery.self)), received)]
-  if (payload.kind === 'dns' && context.program.role === 'coredns') return [{}, []]
-  if (payload.kind === 'dns') return [{}, offerPacketToNextListener(received)]
+  const { program, costs } = context
+  if (payload.kind === 'dns')
+    return [{}, [...passOnDnsQuery(context, received, delivery.self), ...noteIgnoredCosts(costs, 'DNS lookup')]]
   if (received.isHealthCheck && isPortGuessedClosed(context, port)) {
     const server = context.network?.pod ?? ''
     const guess = {
@@ -454,18 +466,31 @@ export function handleContainerPacket(
     return [{}, replyToPacket(received, guess)]
   }
   const webRequest = toWebRequest(context, received)
-  const [change, response, effects] = handleConnection(context, port, webRequest, delivery)
-  const isUnanswered = response === 'no-response' && payload.kind === 'http'
+  const [change, response, effects] = received.isAcceptedByProgram
+    ? answerForProgram(context)
+    : handleConnection(context, port, webRequest, delivery)
+  const isUnanswered = response === 'no-response' && needsAnswer(context, received)
   const held = isUnanswered ? holdIfPaused(context, { request: received }) : {}
   const isCpuAssumed =
-    typeof response === 'object' && costsCpu(received) && context.program.behaviour.requestCpuMs === undefined
-  const notes = isCpuAssumed ? assumeNoRequestCpu(context.config.origin) : []
+    typeof response === 'object' && costsCpu(received) && program.behaviour.requestCpuMs === undefined
+  const notes = isCpuAssumed ? [...assumeNoRequestCpu(context.config.origin)] : []
+  // The `images` option does not apply to the container of a cluster component.
+  const ignoresCosts = program.role !== undefined && !hasRequestCost(program)
+  if (ignoresCosts && response !== 'refused' && isCall(received))
+    notes.push(...noteIgnoredCosts(costs, 'component call'))
   const [answered, replies] = serve(context, { request: received }, webRequest, [change, response], delivery)
   return [{ ...answered, ...held }, [...effects, ...notes, ...replies]]
 }
 
-const getRequestMs = ({ program, faults }: ContainerContext): number =>
-  program.behaviour.requestMs + (faults.requestMs ?? 0)
+/** Whether the client waits for the server's answer. For a call that costs nothing, it is enough to connect. */
+const needsAnswer = ({ program }: ContainerContext, packet: Packet): boolean =>
+  packet.payload.kind !== 'connect' || (isCall(packet) && hasRequestCost(program))
+
+const getCpuMs = (context: ContainerContext, packet: Packet): number =>
+  costsCpu(packet) ? getRequestCpuMs(context) : 0
+/** The fault `slow-http` delays only HTTP requests. */
+const getRequestMs = ({ program, faults }: ContainerContext, { payload }: Packet): number =>
+  program.behaviour.requestMs + (payload.kind === 'http' ? (faults.requestMs ?? 0) : 0)
 const acceptPacket = (packet: Packet, cause: FailureCause): Effect =>
   replyToPacket(packet, { kind: 'pending', ...cause, accepted: true })
 
@@ -486,43 +511,68 @@ function respondToPacket(
   const server = context.network?.pod ?? ''
   const name = describeServer(context)
   const packet = { ...addPacketHop(received, 'container', name), target: `Pod/${server}` }
-  const body = response === 'no-response' ? undefined : response.body
-  const calls = response === 'no-response' ? undefined : response.callSummary
   if (packet.isHealthCheck && response !== 'no-response') return respondToHealthCheck(context, packet, response, clock)
-  if (packet.payload.kind === 'connect') {
-    if (calls?.cause !== undefined) return [{}, [replyToPacket(packet, { kind: 'reset', ...calls.cause })]]
-    const isUnhealthy =
-      response === 'no-response' ||
-      !response.isHealthy ||
-      context.faults.httpStatus !== undefined ||
-      context.faults.requestMs !== undefined
-    const gaps =
-      isUnhealthy && getCallChain(packet)
-        ? [{ feature: 'unhealthy-dependency', detail: `port ${packet.port}` } as const]
-        : []
-    const reply = replyToPacket(packet, { kind: 'response', status: undefined, body, server, ...calls })
-    return [{}, [reply, ...recordContainerSimulationGap(context.config, gaps)]]
-  }
-  if (response === 'no-response') {
+  if (response === 'no-response' && needsAnswer(context, packet)) {
     const cause = explainByFault(context, `${name} accepted the connection but does not respond`, 'isPaused')
     return [{}, [acceptPacket(packet, cause)]]
   }
-  const cpuMs = costsCpu(packet) ? getRequestCpuMs(context) : 0
+  if (response === 'no-response' || packet.payload.kind === 'connect')
+    return respondToConnection(context, packet, response, clock)
+  const calls = response.callSummary
   const outcome: PacketOutcome = createFaultResponse(context, server) ?? {
     kind: 'response',
     status: response.status,
-    body,
+    body: response.body,
     ...(response.headers && { headers: response.headers }),
     server,
-    ...(cpuMs > 0 && { isStateful: true }),
+    ...(getCpuMs(context, packet) > 0 && { isStateful: true }),
     ...calls,
   }
   // A request whose call has failed does none of its own work.
   if (calls?.cause !== undefined) return [{}, [replyToPacket(packet, outcome)]]
-  const requestMs = getRequestMs(context)
+  return respondAfterCosts(context, packet, outcome, clock)
+}
+
+/** Answers a bare connection, or a call in a protocol other than HTTP, whose content is not simulated. */
+function respondToConnection(
+  context: ContainerContext,
+  packet: Packet,
+  response: ContainerResponse | 'no-response',
+  clock: HostClock,
+): ContainerUpdate {
+  const answer = response === 'no-response' ? undefined : response
+  const calls = answer?.callSummary
+  if (calls?.cause !== undefined) return [{}, [replyToPacket(packet, { kind: 'reset', ...calls.cause })]]
+  const { httpStatus, requestMs } = context.faults
+  const isUnhealthy = !answer?.isHealthy || httpStatus !== undefined || requestMs !== undefined
+  const gaps =
+    isUnhealthy && isCall(packet) ? [{ feature: 'unhealthy-dependency', detail: `port ${packet.port}` } as const] : []
+  const notes = recordContainerSimulationGap(context.config, gaps)
+  const outcome: PacketOutcome = {
+    kind: 'response',
+    status: undefined,
+    body: answer?.body,
+    server: context.network?.pod ?? '',
+    ...(getCpuMs(context, packet) > 0 && { isStateful: true }),
+    ...calls,
+  }
+  if (!needsAnswer(context, packet)) return [{}, [replyToPacket(packet, outcome), ...notes]]
+  const [change, replies] = respondAfterCosts(context, packet, outcome, clock)
+  return [change, [...replies, ...notes]]
+}
+
+/** Replies when the request has got its CPU time, and its request time has passed. */
+function respondAfterCosts(
+  context: ContainerContext,
+  packet: Packet,
+  outcome: PacketOutcome,
+  clock: HostClock,
+): ContainerUpdate {
+  const cpuMs = getCpuMs(context, packet)
+  const requestMs = getRequestMs(context, packet)
   const due: ResponseDue = { type: 'response.due', packet, outcome }
   if (mustWaitForCpu(context, cpuMs)) {
-    const delayReason = describeNextCpuWait(context, name)
+    const delayReason = describeNextCpuWait(context, describeServer(context))
     const [queued, effects] = queueResponse(context, cpuMs, {
       due,
       dueAt: getMonotonicTime(clock) + requestMs,
@@ -558,11 +608,10 @@ function respondToHealthCheck(
 
 function delayResponse(context: ContainerContext, due: ResponseDue, delayMs: number): readonly Effect[] {
   const { packet } = due
-  const reason = `${describeServer(context)} takes ${formatDuration(getRequestMs(context))} to respond`
-  return [
-    acceptPacket(packet, explainByFault(context, reason, 'requestMs')),
-    setTimer(`${packet.client} ${packet.id}`, delayMs, due),
-  ]
+  const reason = `${describeServer(context)} takes ${formatDuration(getRequestMs(context, packet))} to respond`
+  const cause: FailureCause =
+    packet.payload.kind === 'http' ? explainByFault(context, reason, 'requestMs') : { hop: 'container', reason }
+  return [acceptPacket(packet, cause), setTimer(`${packet.client} ${packet.id}`, delayMs, due)]
 }
 
 /** Answers a request whose work is done, or lets it wait for the rest of `requestMs`. */

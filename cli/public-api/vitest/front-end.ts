@@ -11,6 +11,7 @@ import { monitorActorLoops, monitorWriteLoops } from '#runtime/testing/engine/mo
 import { endOnEarlierRefusal } from '#runtime/testing/engine/real-cluster'
 import { monitorDroppedCalls } from '#runtime/testing/engine/warnings/dropped-calls'
 import { monitorGuessedPeers } from '#runtime/testing/engine/warnings/guessed-peers'
+import { monitorIgnoredCosts } from '#runtime/testing/engine/warnings/ignored-costs'
 import { monitorStoredData } from '#runtime/testing/engine/warnings/stored-data'
 import { monitorUnenforcedPolicies } from '#runtime/testing/engine/warnings/unenforced-policies'
 
@@ -28,6 +29,7 @@ export const MATCHER: FrontEnd = {
     monitorGuessedPeers,
     monitorUnenforcedPolicies,
     monitorStoredData,
+    monitorIgnoredCosts,
     endOnEarlierRefusal,
   ],
   lateFailureRemedy: 'set "lookAhead" in the options of toAlwaysSatisfy',

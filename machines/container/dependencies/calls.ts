@@ -3,7 +3,14 @@
 import { type Address, type Effect, send } from '#actor-model/contract'
 import { deepEqual } from '#base/collections/equality'
 import type { ServiceUrl } from '#base/net/service-url'
-import { addPacketHop, type DependencyCall, type Packet, type PacketPayload, replyToPacket } from '#protocol/packet'
+import {
+  addPacketHop,
+  type DependencyCall,
+  isMeasurementPacket,
+  type Packet,
+  type PacketPayload,
+  replyToPacket,
+} from '#protocol/packet'
 import { recordContainerSimulationGap } from '../assumptions.ts'
 import type { ContainerContext, ContainerUpdate } from '../container-context.ts'
 import { getClientAddress, spawnNetworkClient } from '../network/container-requests.ts'
@@ -53,9 +60,9 @@ export const getCallChain = ({ payload }: Packet): readonly string[] | undefined
   'callChain' in payload ? payload.callChain : undefined
 
 function createPayload({ host, path }: ServiceUrl, callChain: readonly string[], packet?: Packet): PacketPayload {
-  if (path === undefined) return { kind: 'connect', callChain }
-  const isMeasurement = packet?.payload.kind === 'http' && packet.payload.isMeasurement
-  return { kind: 'http', host, path, callChain, ...(isMeasurement && { isMeasurement }) }
+  const isMeasurement = packet !== undefined && isMeasurementPacket(packet)
+  const call = { callChain, ...(isMeasurement && { isMeasurement }) }
+  return path === undefined ? { kind: 'connect', ...call } : { kind: 'http', host, path, ...call }
 }
 
 /** Starts the first of the remaining calls, or finishes the sequence if none is left. */

@@ -2,6 +2,7 @@
 
 import { atOnce, type Effect, getAddressHost, send, spawn } from '#actor-model/contract'
 import type { ProgramReference } from '#protocol/program'
+import type { RequestCosts } from '#protocol/request-costs'
 import type { ContainerInput } from '#protocol/workload'
 import { getNetfilterAddress } from '../network/container-requests.ts'
 import type { ContainerProgram } from '../program.ts'
@@ -12,7 +13,7 @@ import { PROGRAM_START_TOPIC } from './observation.ts'
 import { type ActiveFaults, nodeProcessActor } from './types.ts'
 
 type Container = Pick<ContainerInput, 'id' | 'runtime' | 'network' | 'config' | 'podUid'> &
-  ActiveFaults & { readonly shell: ShellState; readonly program: ContainerProgram }
+  ActiveFaults & { readonly shell: ShellState; readonly program: ContainerProgram; readonly costs?: RequestCosts }
 
 const getProcessAddress = ({ runtime, id }: Container, wait: NodeProcessWait) =>
   nodeProcessActor.at(getAddressHost(runtime), id, wait.id)
@@ -33,7 +34,7 @@ function spawnNodeProcess(
   wait: NodeProcessWait,
   isStartDeferred: boolean,
 ): Effect[] {
-  const { network, config, podUid, faults, faultOrigins } = container
+  const { network, config, podUid, faults, faultOrigins, costs } = container
   const { files, hostname } = shell
   const ip = network?.ip ?? ''
   const program = shell.nodeProgram as ProgramReference
@@ -51,6 +52,7 @@ function spawnNodeProcess(
     containerId: container.id,
     replacedCommand: wait.replacedCommand,
     requestCpuMs: container.program.behaviour.requestCpuMs,
+    ...(costs && { costs }),
     start: { type: 'start', ...wait.command, uid: resolveUser(shell.settings).uid, hostname, ip },
   })
   // Another file of the package, such as a migration, does not test the entry, unless it is given that to load.

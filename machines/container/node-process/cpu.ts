@@ -5,6 +5,7 @@
 
 import { getAddressHost, send } from '#actor-model/contract'
 import type { SocketId } from '#protocol/program'
+import { noteIgnoredCosts } from '#protocol/request-costs'
 import { cpuSchedulerActor } from '../cpu/types.ts'
 import { assumeNoRequestCpu } from '../usage.ts'
 import type { ProcessStep } from './types.ts'
@@ -12,6 +13,7 @@ import type { ProcessStep } from './types.ts'
 /** Queues the work of the request that becomes the next input. */
 export function queueRequestWork({ context, inputs, effects }: ProcessStep, socket: SocketId): void {
   const { requestCpuMs: cpuMs, containerId } = context
+  effects.push(...noteIgnoredCosts(context.costs, 'program call', 'requestTime'))
   if (cpuMs === undefined) effects.push(...assumeNoRequestCpu(context.origin))
   if (!cpuMs) return
   inputs.push({ type: 'work' })
@@ -21,6 +23,7 @@ export function queueRequestWork({ context, inputs, effects }: ProcessStep, sock
 
 /** Reports a connection in another protocol than HTTP/1, in whose bytes no requests are recognized. */
 export function reportUncountedRequests({ context, effects, report }: ProcessStep): void {
+  effects.push(...noteIgnoredCosts(context.costs, 'program call'))
   if (context.requestCpuMs === undefined) effects.push(...assumeNoRequestCpu(context.origin))
   else if (context.requestCpuMs > 0)
     report.assumptions.push({ feature: 'program-cpu', detail: 'a connection without HTTP/1' })

@@ -1,11 +1,12 @@
 /** The connections and requests that reach a program's listeners over the data path. */
 
-import { type Address, monitor } from '#actor-model/contract'
+import { type Address, monitor, send } from '#actor-model/contract'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { formatDuration } from '#base/time/duration'
 import {
   addPacketHop,
   costsCpu,
+  isCall,
   offerPacketToNextListener,
   type Packet,
   type PacketOutcome,
@@ -14,6 +15,7 @@ import {
 import type { SocketId, SocketMessage, SocketMode } from '#protocol/program'
 import { addSlowdown, describeCpuWait } from '../cpu/overload.ts'
 import { createFaultResponse, explainByFault } from '../responses.ts'
+import { assumeNoRequestCpu } from '../usage.ts'
 import { countQueuedWork, queueRequestWork } from './cpu.ts'
 import { getOwnEnd, getSocket, listSockets, removeSocket, setSocket } from './socket-table.ts'
 import { NEW_STREAM, openStream, sendAfter } from './streams.ts'
@@ -83,7 +85,7 @@ export function receivePacket(step: ProcessStep, received: Packet): SocketId | u
     const cause = explainByFault(context, reason, 'isPaused')
     return void effects.push(replyToPacket(packet, { kind: 'dropped', ...cause }))
   }
-  if (packet.payload.kind !== 'http') return void acceptConnection(step, packet)
+  if (packet.payload.kind !== 'http') return void acceptConnection(step, packet, received)
   const failure = isProbe(packet) || context.faults.isPaused ? undefined : createFaultResponse(context, context.pod)
   if (failure !== undefined) return void reply(step, packet, failure)
   const { host, path, query = '', method = 'GET', headers, body, peer } = packet.payload
@@ -108,13 +110,23 @@ function assumeNewProxyConnection({ context: { origin }, effects }: ProcessStep,
     effects.push(recordSimulatorAssumption({ feature: 'ingress-keep-alive', ...origin }))
 }
 
-/** A client that is no program, such as a TCP probe, closes its connection at once. */
-function acceptConnection(step: ProcessStep, packet: Packet): void {
+/**
+ * A client that is no program, such as a TCP probe, closes its connection at once. A call from a `dependsOn` therefore
+ * gives the program nothing to answer, so the container applies the costs of that call.
+ *
+ * @param received The packet without this hop.
+ */
+function acceptConnection(step: ProcessStep, packet: Packet, received: Packet): void {
   const { context } = step
   const socket = accept(step, packet, 'bytes')
   const client = packet.payload.kind === 'connect' ? packet.payload.peer : undefined
   if (client === undefined) step.inputs.push({ type: 'socket.end', socket })
   else openStream(step, socket, NEW_STREAM, client)
+  if (costsCpu(packet) && context.requestCpuMs === undefined) step.effects.push(...assumeNoRequestCpu(context.origin))
+  if (isCall(packet) && context.costs !== undefined) {
+    const accepted: Packet = { ...received, isAcceptedByProgram: true, otherListeners: [] }
+    return void step.effects.push(send(context.container, accepted))
+  }
   const peer = client && { ...getOwnEnd(step, socket), port: packet.port }
   const outcome = {
     kind: 'response',

@@ -20,6 +20,7 @@ import type {
   SocketId,
   SocketMessage,
 } from '#protocol/program'
+import type { RequestCosts } from '#protocol/request-costs'
 import type { ContainerFaults } from '#protocol/workload'
 import type { CpuDone, CpuSlowdownChanged } from '../cpu/types.ts'
 import type { ContainerFileSystem } from '../files.ts'
@@ -47,6 +48,7 @@ export interface NodeProcessInput extends ActiveFaults {
   readonly isStartDeferred?: boolean
   readonly containerId: string
   readonly requestCpuMs: number | undefined
+  readonly costs?: RequestCosts
   /** The unknown command for which the entry is assumed to stand. */
   readonly replacedCommand?: string | undefined
   readonly start: Omit<Extract<ProgramInput, { type: 'start' }>, 'seed'>
@@ -181,7 +183,7 @@ export type ResponseFault =
 export type PendingInput = ProgramInput | { readonly type: 'work' }
 
 export interface NodeProcessContext extends Omit<NodeProcessInput, 'start'> {
-  readonly container: Recipient<ProcessReport | ProgramActorStepped>
+  readonly container: Recipient<ProcessReport | ProgramActorStepped | Packet>
   readonly pid: number
   readonly resolver: ResolverConfig
   /** Undefined before the first input and after the exit. */

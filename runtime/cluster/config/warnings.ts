@@ -179,11 +179,12 @@ export const WARNINGS = {
 
   'unused-profile': {
     group: 'Setup',
-    meaning: 'An entry of the `images` option matched no container of any pod or pod template.',
-    cure: 'Correct the `image` or the `command` of the entry, or remove the entry.',
+    meaning:
+      'An entry of the `images` option matched no container of any pod or pod template. Or a call or a DNS lookup reached a container that [has to ignore](container-behaviour.md#slow-calls) its `requestTime` or `cpuPerRequest`.',
+    cure: 'Correct the `image` or the `command` of the entry, or remove the entry. Set an ignored key to 0, and inject a fault instead.',
     voidIf:
-      "no container has the entry's repository, but one has the same name in another registry or path, or the name with a typo",
-    subject: 'the `image` of the entry',
+      "a key was ignored, or if no container has the entry's repository, but one has the same name in another registry or path, or the name with a typo",
+    subject: 'the `image` of the entry or, for an ignored key, of the container',
   },
   'broken-reference': {
     group: 'Setup',

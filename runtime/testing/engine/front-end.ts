@@ -24,6 +24,7 @@ import { monitorReferences } from './warnings/broken-references.ts'
 import { monitorDroppedCalls } from './warnings/dropped-calls.ts'
 import { monitorCommandSelections } from './warnings/empty-selections.ts'
 import { monitorGuessedPeers } from './warnings/guessed-peers.ts'
+import { monitorIgnoredCosts } from './warnings/ignored-costs.ts'
 import { watchForLateCrash } from './warnings/late-crashes.ts'
 import { monitorTopologyKeys } from './warnings/missing-topology.ts'
 import { monitorRealTimers } from './warnings/real-timers.ts'
@@ -78,6 +79,7 @@ export const USER_TEST: FrontEnd = {
     monitorGuessedPeers,
     monitorUnenforcedPolicies,
     monitorStoredData,
+    monitorIgnoredCosts,
     monitorWrittenObjects,
     monitorInvariants,
     endOnEarlierRefusal,

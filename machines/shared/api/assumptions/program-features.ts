@@ -70,7 +70,7 @@ export const PROGRAM_GAPS = {
   'program-cpu': {
     category: 'unmodelled',
     assumed:
-      'The simulator charges `cpuPerRequest` only for HTTP/1 requests. It does not simulate the CPU cost of gRPC, HTTP/2 or other protocols, so such traffic never overloads your Node.js program.',
+      'Of the data that a Node.js program receives, the simulator charges `cpuPerRequest` only for HTTP/1 requests. Traffic in gRPC, HTTP/2 or another protocol never overloads the program, so the test is inconclusive.',
     override: 'Send the load as HTTP/1 requests.',
   },
   'program-file': {

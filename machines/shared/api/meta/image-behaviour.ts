@@ -281,19 +281,25 @@ const fieldsSchema = closedObject({
   disk: v.exactOptional(sizeSchema),
   /** CPU usage while the container runs, such as `'200m'`. */
   cpu: v.exactOptional(cpuSchema),
-  /** How long one HTTP request takes, except for the kubelet's probes. Default `'1ms'`. */
+  /**
+   * How long the container takes to answer an HTTP request, or a call from a `dependsOn` in any protocol. Probes and
+   * bare TCP connections are not delayed. A `program` decides how long its own answers take, so a request that it
+   * handles makes the test inconclusive. Default `'1ms'`.
+   */
   requestTime: v.exactOptional(durationSchema),
   /**
-   * The CPU time that one HTTP request needs, such as `'5ms'`. Requests then queue up when they need more CPU than
-   * the container's limit or its share of the node allows. HTTP probes need no CPU, but wait in the same queue.
-   * Default: none.
+   * The CPU time that an HTTP request, or a call from a `dependsOn` in any protocol, needs, such as `'5ms'`. Requests
+   * then queue up when they need more CPU than the container's limit or its share of the node allows. HTTP probes need
+   * no CPU, but wait in the same queue. If a `program` gets data in a protocol other than HTTP/1, the test is
+   * inconclusive. Default: none.
    */
   cpuPerRequest: v.exactOptional(cpuTimeSchema),
   /**
    * The services that the container calls, in order, before it answers a request, such as
    * `['http://api/orders', { url: '$(DATABASE_URL)' }]`. If a call fails, the container answers with 503. A call to
    * an `http:` URL must get a status below 500. For any other URL, or for `host:port`, the container only has to
-   * connect. `[]` says that the container calls nothing. An entry cannot have both `dependsOn` and `program`.
+   * connect, and to wait for the server's `requestTime` and `cpuPerRequest`. `[]` says that the container calls
+   * nothing. An entry cannot have both `dependsOn` and `program`.
    */
   dependsOn: v.exactOptional(
     listOf(stringOr(dependencyUrlSchema, dependencySchema), 'expected a list, such as ["http://api"]'),
