@@ -7,7 +7,7 @@ export const GO_OPERATOR_SOURCE = 'docs/examples/database-operator'
 /** Returns the shell command that starts the operator. */
 export const buildGoOperator = (folder: string): string => `'${buildGoProgram(GO_OPERATOR_SOURCE, folder)}'`
 
-/** Returns the path of the binary. Programs that require the same module versions share Go's build cache. */
+/** Returns the path of the binary. */
 export function buildGoProgram(source: string, folder: string): string {
   const binary = join(folder, basename(source))
   // Without optimizations, the dependencies compile much faster.

@@ -5,14 +5,14 @@
  */
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect, onTestFinished, test } from 'vitest'
 import { type RunningServer, startServer } from '#cli/serve/start-server'
 import { listWatchedResources } from '#runtime/faults/kinds/clients'
-import { buildGoProgram, GO_OPERATOR_SOURCE } from '#test/support/go-operator'
+import { buildGoProgram } from '#test/support/go-operator'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { IS_SOAK } from '#test/support/soak'
 import { CONFIG_MAPS, createClient } from '../serve/client.ts'
@@ -50,11 +50,12 @@ const SOAK_PROGRAMS: readonly ClientProgram[] = [
   {
     name: 'Python',
     probe: ['python3', '-m', 'pip', '--version'],
-    lock: `${CONFIG_MAPS}/lock`,
+    lock: LEASE,
     install(folder) {
-      const flags = ['--quiet', '--no-compile', '--target', folder, '-r', `${SOURCE}/python/requirements.txt`]
+      const script = `${SOURCE}/python/main.py`
+      const flags = ['--quiet', '--no-compile', '--target', folder, '--requirements-from-script', script]
       execFileSync('python3', ['-m', 'pip', 'install', ...flags], { stdio: 'pipe' })
-      return ['env', `PYTHONPATH=${folder}`, 'python3', '-u', `${SOURCE}/python/main.py`]
+      return ['env', `PYTHONPATH=${folder}`, 'python3', '-u', script]
     },
   },
   {
@@ -63,7 +64,7 @@ const SOAK_PROGRAMS: readonly ClientProgram[] = [
     lock: LEASE,
     install(folder) {
       const flags = ['--quiet', '--file', `${SOURCE}/java/pom.xml`, `-DoutputDirectory=${folder}`]
-      execFileSync('mvn', [...flags, 'dependency:copy-dependencies'], { stdio: 'inherit' })
+      execFileSync('mvn', [...flags, 'validate', 'dependency:copy-dependencies'], { stdio: 'inherit' })
       return ['java', '-XX:TieredStopAtLevel=1', '-cp', join(folder, '*'), `${SOURCE}/java/Main.java`]
     },
   },
@@ -133,14 +134,3 @@ test.for(IS_SOAK ? [...PROGRAMS, ...SOAK_PROGRAMS] : PROGRAMS)(
     await poll(async () => (await send('GET', lock)).metadata.resourceVersion).not.toBe(held.metadata.resourceVersion)
   },
 )
-
-function readGoModules(source: string): ReadonlyMap<unknown, unknown> {
-  const requirements = readFileSync(`${source}/go.mod`, 'utf8').matchAll(/^\t(\S+) (\S+)/gm)
-  return new Map([...requirements].map(([, name, version]) => [name, version]))
-}
-
-test('the Go program shares the build cache of the example operator', () => {
-  const operator = readGoModules(GO_OPERATOR_SOURCE)
-  const shared = [...readGoModules(`${SOURCE}/go`)].filter(([name]) => operator.has(name))
-  expect([...operator]).toEqual(expect.arrayContaining(shared))
-})

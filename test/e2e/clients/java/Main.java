@@ -9,7 +9,7 @@ import java.time.Duration;
 
 /** The fabric8 program of ../programs.test.ts. */
 public class Main implements ResourceEventHandler<ConfigMap> {
-  public static void main(String[] args) {
+  void main() {
     // The client's threads would keep a failed program alive.
     Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> {
       error.printStackTrace();
@@ -23,7 +23,7 @@ public class Main implements ResourceEventHandler<ConfigMap> {
 
     client.pods().inNamespace("default").withName("box").writingOutput(System.out).exec("hostname").exitCode().join();
 
-    var informer = example.runnableInformer(0).addEventHandler(new Main());
+    var informer = example.runnableInformer(0).addEventHandler(this);
     var election = new LeaderElectionConfigBuilder()
         .withName("example")
         .withLock(new LeaseLock("default", "example", "candidate"))
@@ -36,7 +36,7 @@ public class Main implements ResourceEventHandler<ConfigMap> {
   }
 
   public void onAdd(ConfigMap configMap) {
-    System.out.println(configMap.getData().get("step"));
+    IO.println(configMap.getData().get("step"));
   }
 
   public void onUpdate(ConfigMap previous, ConfigMap configMap) {

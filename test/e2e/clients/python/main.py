@@ -1,9 +1,13 @@
+# /// script
+# requires-python = ">=3.15"
+# dependencies = ["kubernetes==37.0.3"]
+# ///
 """The Python program of ../programs.test.ts."""
-from kubernetes import client, config, watch
+from kubernetes import client, config
+from kubernetes.informer import ADDED, MODIFIED, SharedInformer
 from kubernetes.leaderelection import electionconfig, leaderelection
-from kubernetes.leaderelection.resourcelock.configmaplock import ConfigMapLock
+from kubernetes.leaderelection.resourcelock.leaselock import LeaseLock
 from kubernetes.stream import stream
-from urllib3.exceptions import ProtocolError
 
 config.load_kube_config()
 core = client.CoreV1Api()
@@ -11,35 +15,16 @@ core.create_namespaced_config_map("default", {"metadata": {"name": "example"}})
 core.patch_namespaced_config_map("example", "default", {"data": {"step": "patched"}})
 print(stream(core.connect_get_namespaced_pod_exec, "box", "default", command=["hostname"], stdout=True), end="")
 
-
-def list_and_watch():
-    selection = {"namespace": "default", "field_selector": "metadata.name=example"}
-    listed = core.list_namespaced_config_map(**selection)
-    yield from listed.items
-    version = listed.metadata.resource_version
-    for event in watch.Watch().stream(core.list_namespaced_config_map, resource_version=version, **selection):
-        yield event["object"]
-
-
-def inform():
-    """This version of the client has no informer, so its users write this loop."""
-    while True:
-        try:
-            for config_map in list_and_watch():
-                print(config_map.data["step"])
-        except ProtocolError:
-            continue
-        except client.ApiException as error:
-            if error.status != 410:
-                raise
-
+informer = SharedInformer(core.list_namespaced_config_map, "default", field_selector="metadata.name=example")
+for event_type in ADDED, MODIFIED:
+    informer.add_event_handler(event_type, lambda config_map: print(config_map.data["step"]))
 
 election = electionconfig.Config(
-    ConfigMapLock("lock", "default", "candidate"),
+    LeaseLock("example", "default", "candidate"),
     lease_duration=120,
     renew_deadline=60,
     retry_period=1,
-    onstarted_leading=inform,
+    onstarted_leading=informer.start,
     onstopped_leading=None,
 )
 leaderelection.LeaderElection(election).run()

@@ -1,5 +1,7 @@
 module recorder
 
+go 1.27.0
+
 require (
 	k8s.io/api v0.33.4
 	k8s.io/apiextensions-apiserver v0.33.4

@@ -1,5 +1,7 @@
 module recorder
 
+go 1.27.0
+
 require (
 	k8s.io/api v0.38.0
 	k8s.io/apiextensions-api v0.38.0
