@@ -25,7 +25,7 @@ import { describeObstacles } from './obstacles.ts'
 import { listProvidedEntries } from './provided-entries.ts'
 import type { Application } from './read-application.ts'
 import { computeTimeoutMinutes, findNoRolloutReason } from './rollouts.ts'
-import { CHECK_FILE, formatTestFiles, type TestTarget } from './test-files.ts'
+import { CHECK_FILE, formatTestFiles, type ScriptExtension, type TestTarget } from './test-files.ts'
 import { describeObject, listInstalledObjects, listTestedWorkloads, toFullName, type Workload } from './workloads.ts'
 
 export interface TestPlan {
@@ -72,7 +72,11 @@ function toClusterOptions({ nodePools, ...others }: ClusterSettings): ClusterOpt
  * @param workloadName The value of `--workload`.
  * @throws {InvalidInputError} When that name fits no workload, or several.
  */
-export function planTests(application: Application, workloadName: string | undefined): TestPlan {
+export function planTests(
+  application: Application,
+  workloadName: string | undefined,
+  extension: ScriptExtension,
+): TestPlan {
   const objects = listInstalledObjects(application.manifests)
   const example = chooseWorkload(listCandidates(objects), workloadName, application.profile)
   const operated = objects
@@ -91,7 +95,7 @@ export function planTests(application: Application, workloadName: string | undef
 
   const target = example && findNoRolloutReason(example) === undefined ? toTarget(example) : undefined
   return {
-    files: formatTestFiles(target, application),
+    files: formatTestFiles(target, application, extension),
     notes: [`${CHECK_FILE} tests ${pluralize(size, 'workload')}. ${describeExamples(example)}`, ...gaps],
   }
 }

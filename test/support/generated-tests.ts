@@ -21,7 +21,9 @@ const listLoadings = (name: string): AppLoading[] => [
 /** Writes each variant into a folder of its own below `directory`. */
 export function writeGeneratedVariants(directory: string): void {
   const variants = NAMES.flatMap((name) =>
-    listLoadings(name).flatMap((loading) => listTargets(name).map((target) => formatTestFiles(target, loading))),
+    listLoadings(name).flatMap((loading) =>
+      listTargets(name).map((target, i) => formatTestFiles(target, loading, i === 0 ? 'ts' : 'mts')),
+    ),
   )
   for (const [index, files] of variants.entries()) {
     const folder = join(directory, `variant-${index}`)

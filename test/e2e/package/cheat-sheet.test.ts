@@ -6,7 +6,7 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runInContext } from 'node:vm'
-import { buildSync, transformSync } from 'esbuild'
+import { buildSync } from 'esbuild'
 import { expect, test } from 'vitest'
 import { createBrowserRealm } from '#test/support/browser-realm'
 import { parseCodeBlocks } from '#test/support/guides'
@@ -396,10 +396,7 @@ test('the lines work in vitest', () => {
 
 test('the lines work in node:test', () => {
   const file = writeTestFile('node.ts', RUNNER_PARTS, 'kube-orrery/node-test')
-  // Node.js 20 cannot load TypeScript.
-  const { code } = transformSync(readFileSync(join(folder, file), 'utf8'), { loader: 'ts' })
-  writeFileSync(join(folder, 'node.mjs'), code)
-  const output = runNode('--test', '--test-reporter=tap', 'node.mjs')
+  const output = runNode('--test', '--test-reporter=tap', file)
   expect(output).toMatch(/^ok .* scaling: .* cover/m)
   expect(output.match(/^ok (?!.* scaling: |.*# SKIP)/gm)).toHaveLength(countScenarios(RUNNER_PARTS))
 })

@@ -2,13 +2,9 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { satisfies } from 'semver'
 import { beforeAll, expect, test } from 'vitest'
-import { TOOL_MODULES } from '#cli/dev/optional-tools'
 import { service, web } from '#test/support/fixtures/manifest-check'
 import { installPackage } from '#test/support/installed-package'
-import { skipWithoutTools } from '#test/support/prerequisites'
-import { sampleRows } from '#test/support/soak'
 
 /** The undeclared port is a warning of the start, and the missing preStop hook is one of the rollout. */
 const MANIFESTS = [
@@ -28,8 +24,8 @@ beforeAll(async () => {
 }, 900_000)
 
 /** Writes a project, and returns a function that runs Node.js in it. */
-function createProject(entryPoint: string, parent = project) {
-  const folder = join(parent, `check-${entryPoint}`)
+function createProject(entryPoint: string) {
+  const folder = join(project, `check-${entryPoint}`)
   mkdirSync(folder)
   const files = {
     'app.json': JSON.stringify({ apiVersion: 'v1', kind: 'List', items: MANIFESTS }),
@@ -65,21 +61,6 @@ test('vitest prints one report without frames, gives JUnit the findings of each 
 
   expect(node([...vitest, '-u', '-t', 'rollout'])).toMatchObject({ status: 0 })
   expect(read('orrery.baseline.yaml')).toContain('\nexperiments: [rollout]\n')
-})
-
-/** peers.test.ts starts with the newest, so CI runs each version once. */
-const ENDS = sampleRows(['oldest', 'newest'], 1)
-
-test.for(ENDS)('the %s Vitest updates the baseline with -u, and only then', async (end, context) => {
-  skipWithoutTools(context)
-  const vitest = join(TOOL_MODULES, `vitest-${end}`)
-  const { version, engines } = JSON.parse(readFileSync(join(vitest, 'package.json'), 'utf8'))
-  context.skip(!satisfies(process.version, engines.node), `Vitest ${version} needs Node.js ${engines.node}`)
-  const { node, read } = createProject('vitest', (await installPackage([], { vitest })).project)
-  const args = [join(vitest, 'vitest.mjs'), 'run', '-t', 'start']
-  expect(node(args)).toMatchObject({ status: 1, output: expect.stringContaining('Downtime is not compared') })
-  expect(node([...args, '-u'])).toMatchObject({ status: 0, output: expect.stringContaining(`v${version}`) })
-  expect(read('orrery.baseline.yaml')).toContain('\nexperiments: [deploy]\n')
 })
 
 test('node:test runs its cases together, and updates with ORRERY_UPDATE=1', () => {

@@ -6,7 +6,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { createVitest } from 'vitest/node'
 import { TOOL_MODULES } from '#cli/dev/optional-tools'
-import { installPackage, runCommand } from '#test/support/installed-package'
+import { installPackage, NATIVE_COMPILER, runCommand } from '#test/support/installed-package'
 import { skipWithoutTools } from '#test/support/prerequisites'
 
 const { project } = await installPackage()
@@ -122,6 +122,17 @@ test('npm test fails if a test reads a field that a plain object lacks', () => {
       })`,
   })
   expect(() => runCommand('npm', ['test'], project)).toThrow(/restarts\.test\.ts.*TS2339.*'restarts'/)
+})
+
+test('the type check accepts the built-ins of Node.js 26, and rejects an import that Node.js could not run', () => {
+  const check = () => runCommand(process.execPath, [NATIVE_COMPILER, '-p', 'scripts'], project)
+  addFolder('scripts', {
+    'tsconfig.json': '{ "extends": "../tsconfig.json", "include": ["*.ts"] }',
+    'zones.ts': "export const zones = Map.groupBy(['a1'], (name) => name[0]).getOrInsert('c', [])",
+  })
+  expect(check()).toBe('')
+  writeFileSync(join(project, 'scripts/type.ts'), "import { ClusterOptions } from 'kube-orrery'")
+  expect(check).toThrow(/type\.ts.*TS1484/)
 })
 
 test('the example passes under jsdom', (context) => {

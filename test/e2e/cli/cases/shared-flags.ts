@@ -239,7 +239,10 @@ const INIT_CASES: readonly Case[] = [
     command: 'init',
     needsProcess: true,
     // With this dependency, `init` does not pack the package.
-    files: { ...INPUT_WITHOUT_CONFIG, 'package.json': '{ "devDependencies": { "kube-orrery": "*" } }' },
+    files: {
+      ...INPUT_WITHOUT_CONFIG,
+      'package.json': '{ "type": "module", "devDependencies": { "kube-orrery": "*" } }',
+    },
     flags: {
       '--manifests=app': writes('orrery.config.yaml', 'manifests: [app]'),
       '--namespace=shop': writes('orrery.config.yaml', 'shop/secret/db'),

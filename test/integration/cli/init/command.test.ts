@@ -111,16 +111,6 @@ test.each([
   expect((await new Project(directory, objects).initFromManifests()).out).toContain(message)
 })
 
-test.each([
-  ['Deployment', true],
-  ['DaemonSet', false],
-])('the project for a %s has draw.ts, and tsx to run it: %s', async (kind, isDrawn) => {
-  const project = new Project(directory, [createApp({ kind })])
-  await project.initFromManifests()
-  const { devDependencies } = JSON.parse(project.read('package.json'))
-  expect([project.has('draw.ts'), /^\d/.test(devDependencies.tsx)]).toEqual([isDrawn, isDrawn])
-})
-
 test('a folder around the project is accepted only if the tests can load it', async ({ onTestFinished }) => {
   const project = new Project(directory, [createApp({ kind: 'DaemonSet' })])
   const [root, before] = [dirname(project.folder), process.cwd()]
@@ -217,11 +207,20 @@ test('a second run reports the variables that the tests do not fill in', async (
   plain.setManifests(withImage('web:${TAG}'))
   expect((await plain.init()).out).toContain('fill in web:${TAG}, but the tests do not. To get tests that do')
 
-  const project = new Project(directory, withImage('web:${TAG}'))
-  await project.initFromManifests()
-  expect((await project.init()).out).not.toContain('pipeline')
-  project.setManifests(withImage('web:${VERSION}'))
-  expect((await project.init()).out).toContain("orrery.app.ts:\n\nstandIns.set('web:${VERSION}', 'web:version')")
+  for (const [type, file] of [
+    ['module', 'orrery.app.ts'],
+    ['commonjs', 'orrery.app.mts'],
+  ]) {
+    const project = new Project(directory, withImage('web:${TAG}'))
+    writeFileSync(
+      join(project.folder, 'package.json'),
+      JSON.stringify({ ...JSON.parse(project.read('package.json')), type }),
+    )
+    expect((await project.initFromManifests()).out).toContain(`${file} does that for the tests`)
+    expect((await project.init()).out).not.toContain('pipeline')
+    project.setManifests(withImage('web:${VERSION}'))
+    expect((await project.init()).out).toContain(`${file}:\n\nstandIns.set('web:\${VERSION}', 'web:version')`)
+  }
 })
 
 test('a Secret that a Job creates is not provided', async () => {

@@ -4,10 +4,10 @@ import { type AppLoading, formatTestFiles, type TestTarget } from '#cli/init/tes
 
 const PLAIN: AppLoading = { loadOptions: {}, standIns: new Map() }
 const format = (fields: Partial<TestTarget>, loading = PLAIN) =>
-  formatTestFiles({ kind: 'Deployment', name: 'web', container: 'web', ...fields } as TestTarget, loading)
+  formatTestFiles({ kind: 'Deployment', name: 'web', container: 'web', ...fields } as TestTarget, loading, 'ts')
 
 test('without a workload to roll out, there is only the check', () => {
-  expect(Object.keys(formatTestFiles(undefined, PLAIN))).toEqual(['check.test.ts'])
+  expect(Object.keys(formatTestFiles(undefined, PLAIN, 'ts'))).toEqual(['check.test.ts'])
 })
 
 test('the examples demand nothing that the check lets a team accept', () => {
