@@ -1,7 +1,7 @@
 /**
  * Runs a fault search with a real operator's process in each run, as this command does:
  *
- *     orrery test scenario.ts --faults crash --operator 'npx tsx operator.ts'
+ *     orrery test scenario.ts --faults crash --operator 'node operator.ts'
  *
  * The search first runs the test without faults, and then again with a fault at each API write of the operator. It
  * knows the test only as a `SystemUnderTest`, which is an object that can run the test with given faults. This file
