@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, test } from 'vitest'
 import { SortedMap } from '#actor-model/base/sorted-map'
+import { FORMAT_VERSION } from '#cli/serve/data-directory/files'
 import { decodeValue, diffDisks } from '#cli/serve/data-directory/records'
 import { builtInMachines } from '#machines/catalogue'
 import { RECORDING_VERSION } from '#runtime/actor-system/replay/record'
@@ -95,5 +96,5 @@ test('the disks in a data directory have the names of their format', () => {
       return listFields(decodeValue(value), `${getRole(process)}: ${key.replace(/\/.*|\d.*/, '/*')}`)
     })
   })
-  expectListed(names, 'data-directory-1')
+  expectListed(names, `data-directory-${FORMAT_VERSION}`)
 })
