@@ -1,4 +1,7 @@
-/** IANA time zones from a generated table. `Intl` would make results depend on the host. */
+/**
+ * IANA time zones from a generated table. `Intl` and `Temporal` use the host's data, which differs between browsers and
+ * between releases of Node.js, so a seed would no longer give the same run everywhere.
+ */
 import { dateToEpochDays, epochDaysToDate, epochDaysToWeekday } from './time.ts'
 import { FIRST_YEAR, LAST_YEAR, ZONES } from './time-zones.generated.ts'
 

@@ -16,12 +16,14 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-/** Notes by name the simulated time in ms that `Date` shows, or that it is real. */
+/** Notes by name the simulated time in ms that `Date` and `Temporal.Now` show, or that it is real. */
 function createLog() {
   const seen: Record<string, number | 'real'> = {}
   const note = (name: string): true => {
     const isReal = Math.abs(Date.now() - realNow()) < 1_000
     seen[name] = isReal ? 'real' : new Date().getTime() - EPOCH_MS
+    const temporalMs = Temporal.Now.instant().epochMilliseconds
+    expect(Math.abs(temporalMs - realNow()) < 1_000 ? 'real' : temporalMs - EPOCH_MS).toBe(seen[name])
     return true
   }
   return { seen, note }
@@ -99,7 +101,7 @@ test.for(['never', 'before', 'meanwhile'])(
   'concurrent models and their test each have a clock (fake timers: %s)',
   async (when) => {
     const { seen, note } = createLog()
-    const useFakeTimers = () => vi.useFakeTimers({ now: EPOCH_MS + 7, toFake: ['Date'] })
+    const useFakeTimers = () => vi.useFakeTimers({ now: EPOCH_MS + 7, toFake: ['Date', 'Temporal'] })
     const gate = new Subject<void>()
     if (when === 'before') useFakeTimers()
     const runs = (['1s', '2s'] as const).map((duration) =>

@@ -1,8 +1,11 @@
+import { execFileSync } from 'node:child_process'
+import { stripVTControlCharacters } from 'node:util'
 import { afterEach, expect, test, vi } from 'vitest'
 import { type AnyStateMachine, assign, createMachine } from 'xstate'
 import { createSimulation, exploreStateSpace } from '#runtime/public-api/runtime'
 
 const EPOCH_MS = Date.UTC(2026, 0, 1)
+const { Now } = Temporal
 
 afterEach(() => {
   vi.restoreAllMocks()
@@ -25,6 +28,8 @@ test.each<[string, () => number, number]>([
   ['Date.now()', () => Date.now(), EPOCH_MS],
   ['new Date()', () => new Date().getTime(), EPOCH_MS],
   ['Date()', () => Date.parse(Date()), EPOCH_MS],
+  ['Temporal.Now.instant()', () => Temporal.Now.instant().epochMilliseconds, EPOCH_MS],
+  ['a Temporal.Now that a module has kept', () => Now.instant().epochMilliseconds, EPOCH_MS],
   ['performance.now()', () => performance.now(), 0],
 ])('%s is simulated', (_, read, startMs) => {
   expect(readTwice(read)).toEqual([startMs, startMs + 1000])
@@ -39,6 +44,32 @@ test('dates are ordinary, and the clock is simulated under fake timers too', () 
   ])
   vi.useFakeTimers()
   expect(readTwice(() => Date.now())).toEqual([EPOCH_MS, EPOCH_MS + 1000])
+})
+
+test.for(['real', 'fake'])('every method of Temporal.Now is simulated under %s timers', (timers) => {
+  if (timers === 'fake') vi.useFakeTimers({ now: 7 })
+  const outside = Temporal
+  const [, values] = readTwice(() => [
+    Temporal.Now.zonedDateTimeISO('Asia/Tokyo').toString(),
+    Temporal.Now.plainDateTimeISO('Asia/Tokyo').toString(),
+    Temporal.Now.plainDateISO('America/Lima').toString(),
+    Temporal.Now.plainTimeISO('America/Lima').toString(),
+    Temporal.Now.zonedDateTimeISO().timeZoneId,
+  ])
+  const local = ['2026-01-01T09:00:01+09:00[Asia/Tokyo]', '2026-01-01T09:00:01', '2025-12-31', '19:00:01']
+  expect(values).toEqual([...local, Now.timeZoneId()])
+  expect(Temporal).toBe(outside)
+})
+
+test('a host without Temporal runs machines and scripts, and gets none', () => {
+  const script = `delete globalThis.Temporal
+    const { interceptDate, withSimulatedDate } = await import('#runtime/actor-system/engines/xstate/simulated-date')
+    const inStep = withSimulatedDate(() => 5, () => Date.now())
+    const release = interceptDate(() => ({ read: () => 6, stubs: {} }))
+    console.log(inStep, Date.now(), 'Temporal' in globalThis)
+    release()`
+  const output = execFileSync(process.execPath, ['--input-type=module', '--eval', script], { encoding: 'utf8' })
+  expect(stripVTControlCharacters(output)).toBe('5 6 false\n')
 })
 
 test.each<[string, () => unknown, RegExp]>([
@@ -70,6 +101,7 @@ test('the globals are restored after an exception, and a kept replacement is rea
   const list = () => [
     Date,
     Date.prototype.constructor,
+    Object.getOwnPropertyDescriptors(Temporal.Now),
     Math.random,
     performance.now,
     crypto.randomUUID,
