@@ -30,7 +30,9 @@ export function runMain(): void {
   loader._preloadModules(listPreloads('require'))
   const script = start.script ?? posix.join(packageFolder, source.entry)
   if (TYPESCRIPT_FILE.test(script) && !usesCompiler)
-    reportUnsupported(`running ${script}, which needs esbuild and a package with TypeScript files,`)
+    reportUnsupported(
+      `running ${script}, which needs esbuild, a package with TypeScript files, and TypeScript 7.1 for decorator metadata,`,
+    )
   const runScript = () => {
     const format = findTypeScriptFormat(script)
     if (format === 'module') importInOrder([pathToFileURL(script).href])
