@@ -192,7 +192,7 @@ export function withSafeChart<T>(
 /** Copies a chart without its unsafe links into the folder `copy`, and returns that path. */
 export function copySafeChart(chart: string, listing: FolderListing, copy: string, { quiet = false } = {}): string {
   if (!quiet) reportUnsafePaths(listing)
-  // On Node.js 24, the option `dereference` does not copy the file behind a link.
+  // In early releases of Node.js 26, the option `dereference` does not copy the file behind a link.
   for (const file of listing.files) cpSync(realpathSync(file), join(copy, relative(chart, file)))
   return copy
 }

@@ -11,7 +11,7 @@ import { ProgramThread } from './thread.ts'
 const SCRIPT_PATH = '/self-test.cjs'
 /** Some parts of Node.js are replaced only when their module first loads. */
 const LOAD_MODULES = "for (const name of ['dns', 'fs', 'http', 'http2', 'os', 'tls', 'v8', 'zlib']) require(name)"
-/** Even a minor release can add a path to the host's randomness or clock, as 24 did with `randomFillSync`. */
+/** Even a minor release can add a path to the host's randomness or clock, as happened with `randomFillSync`. */
 const PRINT_SAMPLES = `const { randomBytes, randomInt, randomUUID, webcrypto } = require('crypto')
 const random = [randomBytes(8).toString('hex'), randomInt(2 ** 40), randomUUID(), webcrypto.getRandomValues(new Uint32Array(2))]
 console.log([...random, Math.random(), Date.now(), performance.now(), process.hrtime.bigint()].join())`

@@ -7,12 +7,6 @@ import { sampleEvenly } from './sample-evenly.ts'
 export const IS_SOAK = Boolean(process.env['ORRERY_SOAK'])
 
 /**
- * Whether `.ci/run` repeats tests on a second version of Node.js. All of them have run on the first version, so a
- * sample of the costly ones is enough. The soak runs all of them on every version.
- */
-export const REPEATS_ON_OTHER_NODE = Boolean(process.env['ORRERY_OTHER_NODE']) && !IS_SOAK
-
-/**
  * Returns every row in the soak, and otherwise `count` evenly spaced rows, starting with the first. Use it only for
  * repetitions, such as seeds: a row that reaches code which the others do not is a feature, and must run in CI.
  */

@@ -33,17 +33,17 @@ export const BINDING_RULES: Readonly<Record<string, BindingRule>> = {
       createNativeKeyObjectClass createX509CertificateClass DiffieHellmanGroup ECDH ECDHConvertKey
       getBundledRootCertificates getCachedAliases getCachedMacAliases getCertificateCompressionAlgorithms getCipherInfo
       getCiphers getCryptoKeySlots getCurves getFipsCrypto getFipsCryptoGeneration getHashes getKeyObjectSlots getMacs
-      getOpenSSLSecLevelCrypto getPqcKeyTypes getRootCertificates getSSLCiphers getUserRootCertificates
-      getX509CertificateSnapshot Hash Hmac internalVerifyIntegrity isCryptoKey isKeyAlgorithmAvailable isKeyObject
+      getOpenSSLSecLevelCrypto getPqcKeyTypes getSSLCiphers getUserRootCertificates
+      getX509CertificateSnapshot Hash Hmac isCryptoKey isKeyAlgorithmAvailable isKeyObject
       isX509Certificate KeyObjectHandle Mac oneShotDigest parsePKCS12 parseX509 parseX509Snapshot privateDecrypt
-      privateEncrypt publicDecrypt resetRootCertStore secureBuffer secureHeapUsed Sign statelessDH timingSafeEqual
+      privateEncrypt publicDecrypt resetRootCertStore secureBuffer secureHeapUsed Sign timingSafeEqual
       Verify`,
   },
   ffi: { feature: 'ffi' },
   fs: {
     feature: 'fs',
     replaced: `access chmod chown close copyFile CpDirJob cpSyncCheckPaths cpSyncCopyDir cpSyncOverrideFile existsSync
-      fchmod fchown fdatasync fstat fsync ftruncate futimes getFormatOfExtensionlessFile internalModuleReadJSON
+      fchmod fchown fdatasync fstat fsync ftruncate futimes getFormatOfExtensionlessFile
       internalModuleStat lchown legacyMainResolve lstat lutimes mkdir mkdtemp open openFileHandle read readBuffers
       readdir readdirRecursive ReadFileJob readFileUtf8 readlink realpath rename rmdir rmSync stat unlink utimes
       writeBuffer writeBuffers WriteFileJob writeFileUtf8 writeString`,
@@ -64,7 +64,7 @@ export const BINDING_RULES: Readonly<Record<string, BindingRule>> = {
     feature: 'module',
     replaced:
       'getNearestParentPackageJSON getNearestParentPackageJSONType getPackageScopeConfig getPackageType readPackageJSON',
-    harmless: 'getCompileCacheEntry parsePackageJSON saveCompileCacheEntry setLazyPathHelpers',
+    harmless: 'getCompileCacheEntry parsePackageJSON saveCompileCacheEntry',
   },
   os: {
     feature: 'os',

@@ -59,7 +59,7 @@ export function installClock(): void {
   whenLoaded('internal/http', (http: object) => {
     const utcDate = () => new Date(now()).toUTCString()
     replace(http, { utcDate })
-    // Later releases of Node 24 cache the whole line too.
+    // Later releases of Node 26 cache the whole line too.
     replaceIfPresent(http, { utcDateHeader: () => `Date: ${utcDate()}\r\n` })
   })
   wrap(AbortSignal, 'timeout', (timeout, [delayMs]) => {

@@ -6,7 +6,7 @@
  * `spawn_sync` throws, and makes the test inconclusive.
  */
 import { BINDING_RULES, type BindingRule, COMPUTING_BINDINGS } from './binding-rules.ts'
-import { getBinding, isReplaced, replace, replaceIfPresent, whenLoaded, wrap } from './internals.ts'
+import { getBinding, isReplaced, replace, whenLoaded, wrap } from './internals.ts'
 import { throwUnsupported } from './kernel.ts'
 import { createUnusedHandle, listFunctions } from './unused-handle.ts'
 
@@ -65,7 +65,7 @@ function forEachBinding(visit: (id: string) => void): void {
   Object.setPrototypeOf(loadList, observer)
 }
 
-/** Newer releases take a URL in place of a private key, which OpenSSL would open on the host. */
+/** Later releases of Node 26 take a URL in place of a private key, which OpenSSL would open on the host. */
 function denyKeyStores(): void {
   const binding = getBinding<{ kKeyFormatStore?: number; KeyObjectHandle: { prototype: object } }>('crypto')
   if (binding.kKeyFormatStore === undefined) return
@@ -95,14 +95,14 @@ export function installContainment(): void {
   whenLoaded('internal/worker', (exports: object) => replace(exports, { ownsProcessState: true }))
   // A compile cache would be written to the host's disk. Programs work without one, so it is declined, not refused.
   whenLoaded('module', (exports: object) =>
-    replaceIfPresent(exports, {
+    replace(exports, {
       enableCompileCache: () => ({ status: COMPILE_CACHE_DISABLED }),
       flushCompileCache: () => undefined,
       getCompileCacheDir: () => undefined,
     }),
   )
   // `node:tls` calls this as it loads, only to fill a cache.
-  replaceIfPresent(getBinding('crypto'), { startLoadingCertificatesOffThread() {} })
+  replace(getBinding('crypto'), { startLoadingCertificatesOffThread() {} })
   denyKeyStores()
   forEachBinding(contain)
   // Nothing has loaded this binding yet, so it shows whether later ones are noticed.

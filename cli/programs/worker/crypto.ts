@@ -31,7 +31,7 @@ const assumeUnseeded = (action: string): void =>
 export function installCrypto(): void {
   for (const [name, Job] of Object.entries(binding))
     if (name.endsWith('Job')) replace(binding, { [name]: createJobClass(name, Job) })
-  // Later releases of Node 24 and 26 make no job for a synchronous call.
+  // Later releases of Node 26 make no job for a synchronous call.
   replaceIfPresent(binding, { randomFillSync: fillBuffer })
   for (const { prototype } of [binding.ECDH, binding.DiffieHellman, binding.DiffieHellmanGroup])
     wrap(prototype, 'generateKeys', (generateKeys, args) => {
@@ -129,7 +129,7 @@ function createJobClass(name: string, Job: JobClass): object {
   }
 }
 
-/** Newer releases have a third mode, in which C++ returns a promise, and builds the result that Web Crypto specifies. */
+/** Later releases of Node 26 have a third mode, in which C++ returns a promise, and builds the result that Web Crypto specifies. */
 async function runWebCryptoJob(name: string, Job: JobClass, args: unknown[]): Promise<unknown> {
   const isKeyPair = name.endsWith('KeyPairGenJob')
   // The last arguments describe the `CryptoKey`s, where the synchronous form expects encodings.

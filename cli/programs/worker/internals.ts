@@ -119,7 +119,7 @@ export function replace(target: object, members: object): void {
   replaceIfPresent(target, members)
 }
 
-/** Like `replace`, for members that only some versions of Node.js have. */
+/** Like `replace`, for members that only some releases of Node.js 26 have. */
 export function replaceIfPresent(target: object, members: object): void {
   const names = replacedNames.get(target) ?? new Set()
   replacedNames.set(target, names)

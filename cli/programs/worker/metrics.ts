@@ -1,6 +1,6 @@
 /** What a program can measure about itself. Code takes no simulated time, so the values are those of a small, idle process. */
 import type { RecordableHistogram } from 'node:perf_hooks'
-import { getBinding, replace, replaceIfPresent, requireBuiltin, whenLoaded, wrap } from './internals.ts'
+import { getBinding, replace, requireBuiltin, whenLoaded, wrap } from './internals.ts'
 import { assume, getUptimeMs } from './kernel.ts'
 
 interface HistogramModule {
@@ -25,7 +25,7 @@ const toZeros = (fields: object): object => Object.fromEntries(Object.keys(field
 
 export function installMetrics(): void {
   const { rss } = MEMORY_USAGE
-  replaceIfPresent(process, {
+  replace(process, {
     memoryUsage: Object.assign(readFixed('process.memoryUsage', MEMORY_USAGE), {
       rss: readFixed('process.memoryUsage', rss),
     }),
@@ -84,7 +84,7 @@ function installLoopMetrics(): void {
   const binding = getBinding('performance')
   // The performance entries that come from C++, for garbage collections and HTTP/2, have real times.
   wrap(binding, 'setupObservers', (setupObservers) => setupObservers(() => {}))
-  // Later releases of Node 24 have one function in place of two.
+  // Later releases of Node 26 have one function in place of two.
   if ('updateGarbageCollectionTracking' in binding) replace(binding, { updateGarbageCollectionTracking() {} })
   else replace(binding, { installGarbageCollectionTracking() {}, removeGarbageCollectionTracking() {} })
   replace(binding, {

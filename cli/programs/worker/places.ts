@@ -43,9 +43,7 @@ export function installStackTraces(): void {
     return prepareStackTraceCallback(realm, error, visibleFrames)
   })
   // `util.getCallSites` reads the stack in C++.
-  const util = getBinding('util')
-  if (!('getCallSites' in util)) return
-  wrap(util, 'getCallSites', (getCallSites, [count]) => {
+  wrap(getBinding('util'), 'getCallSites', (getCallSites, [count]) => {
     const sites = getCallSites(MAX_CALL_SITES) as { scriptName: string }[]
     const [_publicFunction, ...callers] = sites.filter(({ scriptName }) => scriptName !== runtimeFile)
     return callers.slice(0, count as number)

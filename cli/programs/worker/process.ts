@@ -6,7 +6,7 @@
 import { posix } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
-import { getErrno, replace, replaceBuiltin, replaceIfPresent, requireBuiltin, whenLoaded, wrap } from './internals.ts'
+import { getErrno, replace, replaceBuiltin, requireBuiltin, whenLoaded, wrap } from './internals.ts'
 import { emit, packageFolder, referencedHandles, reportUnsupported, source, start, throwUnsupported } from './kernel.ts'
 import { readFixed } from './metrics.ts'
 
@@ -66,18 +66,14 @@ export function installProcess(): void {
     stderr: createOutput('stderr', 2),
     _rawDebug: console.error,
     pid: start.pid,
+    ppid: start.pid === 1 ? 0 : 1,
+    title: argv0,
     argv: [EXEC_PATH, start.script ?? posix.join(packageFolder, source.entry), ...start.args],
     execArgv: start.execArgv ?? [],
     execPath: EXEC_PATH,
     cwd: () => cwd,
     chdir: changeDirectory,
     umask: setUmask,
-  })
-  // C++ provides these two, and on Node 20 defining them again does not make them ordinary properties.
-  for (const name of ['ppid', 'title']) Reflect.deleteProperty(process, name)
-  Object.assign(process, { ppid: start.pid === 1 ? 0 : 1, title: argv0 })
-  // Windows has no users and groups of this kind.
-  replaceIfPresent(process, {
     getuid: () => start.uid,
     geteuid: () => start.uid,
     getgid: readFixed('process.getgid', start.uid),
@@ -133,7 +129,7 @@ function refuse(target: object, prefix: string, names: readonly string[]): void 
     function refused(): never {
       throwUnsupported(`${prefix}.${name}`)
     }
-    replaceIfPresent(target, { [name]: refused })
+    replace(target, { [name]: refused })
   }
 }
 

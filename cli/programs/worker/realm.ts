@@ -6,7 +6,7 @@
  * A realm is one set of these globals. The thread has one, and each context of `node:vm` has another.
  */
 import { patchDate, patchTemporal } from './date.ts'
-import { replace, replaceIfPresent, whenLoaded, wrap } from './internals.ts'
+import { replace, whenLoaded, wrap } from './internals.ts'
 import { queueIo, throwUnsupported } from './kernel.ts'
 import { locale, patchIntl, patchLocaleMethods } from './locale.ts'
 import { random } from './random.ts'
@@ -48,7 +48,7 @@ export function installRealms(): void {
     })
   })
   whenLoaded<{ Navigator: { prototype: object } }>('internal/navigator', ({ Navigator }) =>
-    replaceIfPresent(Navigator.prototype, { language: locale, languages: [locale] }),
+    replace(Navigator.prototype, { language: locale, languages: [locale] }),
   )
 }
 
@@ -96,7 +96,7 @@ function patchWebAssembly(webAssembly: WebAssemblyNamespace): void {
     return { module, instance: new Instance(module, imports) }
   }
   const readBody = async (response: Promise<Response>) => (await response).arrayBuffer()
-  replaceIfPresent(webAssembly, {
+  replace(webAssembly, {
     compile,
     instantiate,
     compileStreaming: async (response: Promise<Response>, options?: unknown) =>

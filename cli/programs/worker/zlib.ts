@@ -9,7 +9,7 @@ interface CompressionHandle {
 }
 
 export function installZlib(): void {
-  // The binding has a class for each of zlib, Brotli and Zstandard, depending on the version.
+  // The binding has a class for each of zlib, Brotli and Zstandard.
   for (const { prototype } of Object.values(getBinding<Record<string, { prototype?: object }>>('zlib'))) {
     if (prototype === undefined || !('writeSync' in prototype)) continue
     wrap<CompressionHandle>(prototype, 'init', (init, args, handle) => {

@@ -21,7 +21,7 @@ export interface Program {
    * other files. Results, tests and coverage are left out.
    */
   readonly hash: string
-  /** The version of Node.js that runs the program, such as `v24.11.0`. Another version may give another run. */
+  /** The version of Node.js that runs the program, such as `v26.1.0`. Another version may give another run. */
   readonly nodeVersion: string
   readonly source: ProgramSource
   /** Without it, only the entry is known. */

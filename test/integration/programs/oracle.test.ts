@@ -9,16 +9,12 @@ import { beforeAll, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { type Cluster, createCluster } from '#runtime/public-api/index'
 import { createLauncher } from '#test/support/launcher'
-import { REPEATS_ON_OTHER_NODE, sampleRows } from '#test/support/soak'
 import { expectSameAsNode } from './compare-with-node.ts'
 
 const FOLDER = 'test/integration/programs/oracle'
 
 const AREAS = readdirSync(FOLDER).filter((name) => name !== 'package.json' && name !== 'public')
-const PROGRAMS = AREAS.flatMap((area) => {
-  const programs = readdirSync(join(FOLDER, area)).map((file) => `${area}/${file}`)
-  return REPEATS_ON_OTHER_NODE ? sampleRows(programs, 2) : programs
-})
+const PROGRAMS = AREAS.flatMap((area) => readdirSync(join(FOLDER, area)).map((file) => `${area}/${file}`))
 
 const launch = createLauncher()
 let base: Cluster

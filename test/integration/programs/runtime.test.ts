@@ -53,11 +53,11 @@ test('common uses of the handles of stdout and of a TLS context work', async () 
   expect(exit).toEqual({ type: 'exit', code: 0 })
 })
 
-test("a file's web stream works, or is reported on Node 20", async () => {
+test("a file's web stream works", async () => {
   const { log } = await run(`import { open } from 'node:fs/promises'
     const stream = (await open('/app/package.json')).readableWebStream()
-    console.log(await stream.getReader().read().then(({ value }) => value.byteLength, ({ code }) => code))`)
-  expect(log).toContain(process.version.startsWith('v20.') ? 'ERR_NOT_SIMULATED' : '2')
+    console.log(await stream.getReader().read().then(({ value }) => value.byteLength))`)
+  expect(log).toContain('2')
 })
 
 test('time follows the clocks of the input, and chance follows the seed', async () => {
@@ -106,7 +106,7 @@ describe('isolation', () => {
     const program = await loadSource({
       'app/main.cjs': `try { require('../private') } catch { console.log(require('fs').existsSync('/app-linked-1')) }
         try { require('./broken.node') } catch ({ message }) { console.log(message.includes(process.env.ROOT)) }
-        const names = require('util').getCallSites?.(50).map(({ scriptName }) => scriptName) ?? [__filename]
+        const names = require('util').getCallSites(50).map(({ scriptName }) => scriptName)
         console.log(names[0], names.filter((name) => !name.startsWith('node:')).length)`,
       'app/package.json': '{}',
       'app/broken.node': '',

@@ -64,7 +64,7 @@ test('a thread that dies ends the test with the name of the program', async () =
   const workerFile = join(program.source.root, 'main.mjs')
   registerProgram(program, () => new ProgramThread({ ...program, workerFile }))
   expect(() => deploy(program)).toThrow(/^the program \S+main\.mjs has lost its thread/)
-  expect(() => requireWorkingNode(workerFile)).toThrow(/cannot run on Node\.js .* They work on Node\.js 20/)
+  expect(() => requireWorkingNode(workerFile)).toThrow(/cannot run on Node\.js .* They work on Node\.js 26/)
 })
 
 test('a version of Node.js whose randomness escapes the seed is refused', async () => {
@@ -78,8 +78,8 @@ test('a version of Node.js whose randomness escapes the seed is refused', async 
 test('only an untested version of Node.js gets a warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
-  for (const version of ['24.1.0', '25.1.0']) requireWorkingNode(await provideWorkerFile(), version)
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('not tested on Node.js 25.1.0')]])
+  for (const version of ['26.1.0', '27.1.0']) requireWorkingNode(await provideWorkerFile(), version)
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('not tested on Node.js 27.1.0')]])
 })
 
 test('the threads of abandoned forks and of killed processes end, and a fork that returns has its state', async () => {

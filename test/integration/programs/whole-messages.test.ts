@@ -178,7 +178,7 @@ test('a connection tries the next address after the attempt timeout', () => {
   expect(client.run(1).listEffects('socket.connect').at(-1)).toMatchObject({ socket: 2, ip: '10.0.0.3' })
 })
 
-// These values were read with getsockopt(2) from real sockets of Node.js 20, 22, 24 and 26 on Linux.
+// These values were read with getsockopt(2) from real sockets of Node.js 26 on Linux.
 test.for([
   ['probeSoon', { idleMs: 5_000, intervalMs: 1_000, count: 10 }],
   ['probeLate', { idleMs: 7_200_000, intervalMs: 75_000, count: 9 }],

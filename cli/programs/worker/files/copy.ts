@@ -1,4 +1,4 @@
-/** The parts of `fs.cp` that Node 22 and later have in C++, in src/node_file.cc. */
+/** The parts of `fs.cp` that Node has in C++, in src/node_file.cc. */
 import { cpSync, statSync } from 'node:fs'
 import { posix } from 'node:path'
 import { copyFile, makeDirectory, setAttributes, unlink } from './paths.ts'

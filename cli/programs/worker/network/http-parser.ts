@@ -23,9 +23,8 @@ type Constant = 'REQUEST' | 'RESPONSE' | 'kOnHeaders' | 'kOnHeadersComplete' | '
 interface ParserBinding {
   readonly HTTPParser: Record<Constant, number> &
     (new () => Parser & { initialize(type: number, resource: object, maxHeaderBytes: number): void })
-  readonly methods: readonly string[]
-  /** Newer versions index this list, which includes the methods of other protocols. */
-  readonly allMethods?: readonly string[]
+  /** The parser names a method by its index in this list, which includes the methods of other protocols. */
+  readonly allMethods: readonly string[]
 }
 
 /** The `DefaultMaxHeaderBytes` of Go's net/http. */
@@ -44,7 +43,7 @@ function combineHeaders(raw: readonly string[]): HttpMessage['headers'] {
 }
 
 export function createParser(type: 'REQUEST' | 'RESPONSE', handlers: ParserHandlers): Parser {
-  const { HTTPParser, methods, allMethods = methods } = getBinding<ParserBinding>('http_parser')
+  const { HTTPParser, allMethods } = getBinding<ParserBinding>('http_parser')
   const parser = new HTTPParser()
   // The parser passes a long head on in parts.
   let earlyHeaders: string[] = []

@@ -18,7 +18,7 @@ interface WriteRequest {
   readonly writeStatus?: null
   oncomplete?(status: number): void
 }
-/** Node 26 passes no request, and expects one back if the write has not completed. */
+/** Later releases of Node 26 pass no request, and expect one back if the write has not completed. */
 type WriteResult = number | WriteRequest
 type StateField = 'kReadBytesOrError' | 'kBytesWritten' | 'kLastWriteWasAsync' | 'kLastWriteErr'
 

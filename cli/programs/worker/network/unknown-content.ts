@@ -7,7 +7,7 @@
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
-import { replace, replaceIfPresent, requireBuiltin } from '../internals.ts'
+import { replace, requireBuiltin } from '../internals.ts'
 import { throwUnsupported } from '../kernel.ts'
 
 const ADVICE = 'Run a Node.js program as a fake of that server.'
@@ -67,7 +67,7 @@ function guardResponse(response: Response, host: string): Response {
   const refuse = async (): Promise<never> => throwUnsupported(describeBodyRead(host), ADVICE)
   const clone = response.clone.bind(response)
   for (const method of ['arrayBuffer', 'blob', 'bytes', 'formData', 'json', 'text'])
-    replaceIfPresent(response, { [method]: refuse })
+    replace(response, { [method]: refuse })
   replace(response, {
     body: new ReadableStream({ pull: refuse }, { highWaterMark: 0 }),
     clone: () => guardResponse(clone(), host),

@@ -71,7 +71,7 @@ describe('a failed run with --program', () => {
     )
   })
   test.for([
-    [process.version, 'v18.0.0', `first ran on Node.js v18.0.0, and this is ${process.version}`],
+    [process.version, 'v26.0.0-other', `first ran on Node.js v26.0.0-other, and this is ${process.version}`],
     [/(?<=\w{64}-)\w{64}/g, '0', 'other files differ'],
   ] as const)('is replayed with a warning if %s has changed', async ([from, to, warning]) => {
     const edited = write('other.json', JSON.stringify(readRecording(recording)).replaceAll(from, to))
@@ -186,5 +186,7 @@ test('a worker loads its own copy of a program, which must have the same code an
   await loadProgramsOfJob([job])
   expect(findProgram(job)?.hash).toBe(hash)
   await expect(loadProgramsOfJob([{ ...job, hash: 'other' }])).rejects.toThrow('differs from the copy of the command')
-  await expect(loadProgramsOfJob([{ ...job, nodeVersion: 'v18.0.0' }])).rejects.toThrow('on Node.js v18.0.0')
+  await expect(loadProgramsOfJob([{ ...job, nodeVersion: 'v26.0.0-other' }])).rejects.toThrow(
+    'on Node.js v26.0.0-other',
+  )
 })

@@ -37,7 +37,7 @@ const secret = await subtle.generateKey(aes, true, ['encrypt', 'decrypt'])
 console.log(await subtle.decrypt(aes, secret, await subtle.encrypt(aes, secret, data)))
 await subtle.decrypt(aes, secret, new Uint8Array(20)).catch(({ name, message }) => console.log(name, message))
 
-if (SubtleCrypto.supports?.('generateKey', 'ML-KEM-768')) {
+if (SubtleCrypto.supports('generateKey', 'ML-KEM-768')) {
   const { publicKey, privateKey } = await subtle.generateKey('ML-KEM-768', true, ['encapsulateBits', 'decapsulateBits'])
   const { sharedKey, ciphertext } = await subtle.encapsulateBits('ML-KEM-768', publicKey)
   const received = await subtle.decapsulateBits('ML-KEM-768', privateKey, ciphertext)
