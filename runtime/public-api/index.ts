@@ -5,7 +5,7 @@
  */
 
 export type { Duration } from '#actor-model/options/duration'
-export { UsageError } from '#actor-model/options/usage-error'
+export { UnsupportedActorError, UsageError } from '#actor-model/options/usage-error'
 export type { SimulatorAssumption } from '#api/assumptions/assumption'
 export type { ImageBehaviour } from '#api/meta/image-behaviour'
 export type { CustomResourceOptions } from '#api/schema/custom-resource'
@@ -84,7 +84,6 @@ export type {
 export type { AdmissionRequest, AdmissionResponse, WebhookFunctions } from '#protocol/webhook'
 export type { NoteTarget } from '#runtime/actor-system/actor-system'
 export type { ActorStub } from '#runtime/actor-system/engines/stub-types'
-export { UnsupportedActorError } from '#runtime/actor-system/engines/xstate/validate'
 export type { ActorHandle } from '#runtime/actor-system/handles/actor-handle'
 export type { EntryCounter } from '#runtime/actor-system/handles/entry-counter'
 export type { PendingActor } from '#runtime/actor-system/handles/pending-stubs'

@@ -6,13 +6,14 @@
 
 import type { AnyActor, AnyMachineSnapshot, AnyStateMachine, AnyTransitionDefinition, InspectionEvent } from 'xstate'
 import { getTakenTransitions } from '#runtime/actor-system/statechart/xstate-internals'
+import { findOtherXStateVersion, formatOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import { toMachineConfig } from '#runtime/diagrams/statechart/machine-config'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { requireBuiltin, wrap } from './internals.ts'
 import { emit } from './kernel.ts'
 
-/** Under Node, XState's ES module only exports what this CommonJS file does. */
-const XSTATE_FILE = /[\\/]xstate(\.development)?\.cjs\.js$/
+/** Under Node, XState's ES module only exports what this CommonJS file does. The second form is that of XState 4. */
+const XSTATE_FILE = /\/xstate((\.development)?\.cjs|\/lib\/index)\.js$/
 
 const machineIds = new WeakMap<object, string>()
 /** The configurations of the machines with each ID, as JSON. */
@@ -20,6 +21,7 @@ const configsById = new Map<string, string[]>()
 /** The transitions that each actor has taken since its last snapshot. */
 const takenTransitions = new WeakMap<object, AnyTransitionDefinition[]>()
 const observedSystems = new WeakSet<object>()
+let hasWarned = false
 
 export function installActors(): void {
   // `load` evaluates a CommonJS file, both for `require` and for `import`.
@@ -31,14 +33,30 @@ export function installActors(): void {
 }
 
 /** Makes every actor system of the program's own copy of XState 5 report to the simulation when its root starts. */
-function observeActors({ Actor }: { Actor?: { prototype: AnyActor } }): void {
-  if (Actor === undefined) return
-  const { start } = Actor.prototype
-  Actor.prototype.start = function (this: AnyActor) {
-    if (!observedSystems.has(this.system)) this.system.inspect({ next: reportStep })
-    observedSystems.add(this.system)
-    return start.call(this)
+function observeActors(xstate: Partial<Record<'Actor' | 'Interpreter', { prototype: AnyActor }>>): void {
+  const prototype = (xstate.Actor ?? xstate.Interpreter)?.prototype
+  if (prototype === undefined) return
+  const { start } = prototype
+  prototype.start = function (this: AnyActor, ...args) {
+    // In XState 4, an actor's logic is its `machine`.
+    const version = findOtherXStateVersion(this.logic ?? Reflect.get(this, 'machine'))
+    if (version === undefined) observeSystem(this.system)
+    else warnOfOtherVersion(version)
+    return start.apply(this, args)
   }
+}
+
+function observeSystem(system: AnyActor['system']): void {
+  if (!observedSystems.has(system)) system.inspect({ next: reportStep })
+  observedSystems.add(system)
+}
+
+/** The program itself works with any version, so it is not refused. */
+function warnOfOtherVersion(version: number): void {
+  if (hasWarned) return
+  hasWarned = true
+  const subject = 'Tests cannot see its actors. One of them'
+  emit({ type: 'warning', text: formatOtherXStateVersion(subject, version) })
 }
 
 /** Different machines with one ID, such as the default `(machine)`, get a number. A machine is described only once. */

@@ -1,4 +1,5 @@
 /** Finds the machine named on the command line. */
+
 import { existsSync } from 'node:fs'
 import { type AnyStateMachine, createMachine } from 'xstate'
 import { getErrorMessage } from '#actor-model/base/error-message'
@@ -6,6 +7,7 @@ import { tryCall } from '#actor-model/base/try-call'
 import type { ApiProfile } from '#api/schema/schema'
 import { parseJsonInput } from '#base/encoding/syntax-errors'
 import { isMachine } from '#runtime/actor-system/engines/xstate/actor-kind'
+import { rejectOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import type { MachinePreference } from '#runtime/cluster/statecharts/machine-name'
 import { getRole, isBuiltInComponent } from '#runtime/cluster-state/names/component-name'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
@@ -84,6 +86,9 @@ function chooseMachine(file: string, loaded: ApplicationFile, choice: string | u
   const chosen = candidates.get(choice ?? 'default') ?? [...machines, ...created].find(({ id }) => id === choice)
   const machine = choice === undefined && machines.length === 1 ? machines[0] : chosen
   if (machine !== undefined) return machine
+  for (const [name, value] of listCandidates(exported))
+    if (name === choice || machines.length === 0) rejectOtherXStateVersion(value, `${file}#${name}`)
+  for (const model of loaded.models) rejectOtherXStateVersion(model.machine, `${file}: the model`)
   if (failure !== undefined && (machines.length === 0 || choice !== undefined)) throw failure
   const factory = listExports(exported).find(([name]) => name === choice)?.[1]
   if (typeof factory === 'function') return callFactory(`${file}#${choice}`, () => factory())
@@ -105,17 +110,21 @@ function callFactory(name: string, factory: () => unknown): AnyStateMachine {
   } catch (error) {
     throw new InvalidInputError(describeUserError(name, error))
   }
+  rejectOtherXStateVersion(result, `${name}: the machine`)
   if (isMachine(result)) return result
   throw new InvalidInputError(`${name}: the function returns no XState 5 machine`)
+}
+
+/** Lists the exports by name, with the machine of each model in its place. */
+function listCandidates(exported: unknown): [name: string, value: unknown][] {
+  const exports = [['default', exported] as const, ...listExports(exported)]
+  return exports.map(([name, value]) => [name, isModel(value) ? value.machine : value])
 }
 
 /** Returns a file's machines. The key is the export name, or the machine's ID if it is not exported. */
 function listMachines({ exported, models, created = [] }: ApplicationFile): Map<string, AnyStateMachine> {
   const machines = new Map<string, AnyStateMachine>()
-  for (const [name, value] of [['default', exported] as const, ...listExports(exported)]) {
-    const machine = isModel(value) ? value.machine : value
-    if (isMachine(machine)) machines.set(name, machine)
-  }
+  for (const [name, value] of listCandidates(exported)) if (isMachine(value)) machines.set(name, value)
   const tested = models.map(({ machine }) => machine)
   const hasNoMachine = machines.size + tested.length === 0
   for (const [name, value] of hasNoMachine ? listExports(exported) : []) {

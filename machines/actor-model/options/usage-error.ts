@@ -11,6 +11,11 @@ export class ActorUsageError extends UsageError {
   override name = 'ActorUsageError'
 }
 
+/** Thrown for an actor that has no logic or is from another version of XState, and for a stub that does not fit its actor. */
+export class UnsupportedActorError extends ActorUsageError {
+  override name = 'UnsupportedActorError'
+}
+
 /** Thrown by a machine when the run asks for more than the simulator can hold. */
 export class LimitExceededError extends ActorUsageError {
   override name = 'LimitExceededError'

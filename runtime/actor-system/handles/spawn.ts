@@ -1,13 +1,15 @@
 /** Starts a user's XState logic on any actor system. */
+
 import type { AnyActorLogic } from 'xstate'
 import { findSimilarName } from '#actor-model/base/nearest'
 import type { ActorSpec, Address } from '#actor-model/contract'
+import { UnsupportedActorError } from '#actor-model/options/usage-error'
 import type { ActorSystem } from '../actor-system.ts'
 import type { ParsedStub } from '../engines/stub-types.ts'
 import { toActorReferences } from '../engines/xstate/actor-reference.ts'
 import { registerRootLogic } from '../engines/xstate/logic.ts'
 import { assertStubFits } from '../engines/xstate/stub.ts'
-import { type DeclaredActor, listDeclaredActors, UnsupportedActorError } from '../engines/xstate/validate.ts'
+import { type DeclaredActor, listDeclaredActors } from '../engines/xstate/validate.ts'
 import { isSupervised } from '../processes/supervision.ts'
 import type { SupervisionSpec } from '../state/state.ts'
 import { getAsyncKind } from '../statechart/xstate-internals.ts'

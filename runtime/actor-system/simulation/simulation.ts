@@ -17,6 +17,7 @@ import { freezeContexts } from '../handles/freeze.ts'
 import { spawnProcess } from '../handles/spawn.ts'
 import { parseSpawnOptions, type SpawnOptions } from '../handles/spawn-options.ts'
 import { ReplayDivergedError } from '../replay/record.ts'
+import { rejectOtherXStateVersion } from '../statechart/xstate-version.ts'
 import { applyExplorationChoice, formatExplorationChoice, listEnabledExplorationChoices } from './choices.ts'
 import { applyFault, findFaultSkipReason, formatFault, parseSimulationFault, type SimulationFault } from './faults.ts'
 
@@ -146,6 +147,7 @@ export class Simulation {
    *   always pass.
    */
   actors<M extends AnyStateMachine>(machine: M): ActorHandle<M>[] {
+    rejectOtherXStateVersion(machine, 'simulation.actors: the machine')
     checkArguments('simulation.actors(machine)', arguments, [machineSchema])
     const { actors, logics } = this.system.internals
     const matching = [...logics.values()].filter((logic) => logic.machine.config === machine.config)

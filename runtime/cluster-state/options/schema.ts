@@ -44,6 +44,7 @@ import { autoscalerSettingsSchema } from '#protocol/cluster-autoscaler'
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { WebhookFunctions } from '#protocol/webhook'
 import { DEFAULT_LATENCIES, type Latency } from '#runtime/actor-system/state/network'
+import { findOtherXStateVersion, formatOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import type { ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest, ManifestsOrPaths } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
@@ -157,13 +158,24 @@ const cloudSchema = v.union(
 const yamlOrObject = <T extends object>(kind: string) =>
   v.union([stringSchema, openObject<T>()], expecting(`a ${kind}, as YAML or an object`))
 
-const machineSchema = openObject<AnyStateMachine>({ id: stringSchema, getInitialSnapshot: functionSchema() })
+/** Adds the refusal of another version of XState to a schema, which would only miss a field. */
+const requireXState5 = <T>(schema: v.GenericSchema<T>): v.GenericSchema<T> =>
+  v.lazy((input) => {
+    const version = findOtherXStateVersion(input)
+    return version === undefined ? schema : v.custom<T>(() => false, formatOtherXStateVersion('the machine', version))
+  })
 
-const controllerSchema = openObject<ControllerRegistration>({
-  descriptor: openObject({ name: stringOf('a name') }),
-  machines: listOf(machineSchema),
-  resources: v.optional(listOf(customResourceSchema)),
-})
+const machineSchema = requireXState5(
+  openObject<AnyStateMachine>({ id: stringSchema, getInitialSnapshot: functionSchema() }),
+)
+
+const controllerSchema = requireXState5(
+  openObject<ControllerRegistration>({
+    descriptor: openObject({ name: stringOf('a name') }),
+    machines: listOf(machineSchema),
+    resources: v.optional(listOf(customResourceSchema)),
+  }),
+)
 
 const hasUniqueNames = (items: readonly { readonly name: string }[]): boolean =>
   new Set(items.map(({ name }) => name)).size === items.length

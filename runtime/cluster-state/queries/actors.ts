@@ -18,6 +18,7 @@ import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { ActorHandle, findActorHandle, findEndedProcessHandle } from '#runtime/actor-system/handles/actor-handle'
 import { locateInLeader } from '#runtime/actor-system/handles/actor-watch'
 import { reportActorRead } from '#runtime/actor-system/handles/reads'
+import { rejectOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import { findController, isLeader, listAllInstances, listInstances } from '../names/component-instances.ts'
 import {
   adviseOnComponentName,
@@ -65,6 +66,7 @@ export function listActors<M extends AnyStateMachine>(
   const filter: ActorFilter<M> = typeof selection === 'string' ? { machine: selection } : selection
   parseOptions(filterSchema, filter, 'cluster.actors')
   const { host, machine } = filter
+  rejectOtherXStateVersion(machine, 'cluster.actors: the machine')
   if (host !== undefined) requireHost(system, host)
   const namesComponent = typeof machine === 'string' && system.machine(machine) === undefined
   const instances = namesComponent ? requireWorkingActors(system, machine) : []

@@ -5,6 +5,7 @@ import type { AnyStateMachine } from 'xstate'
 import { checkArguments } from '#actor-model/options/arguments'
 import { optionsObjectSchema } from '#actor-model/options/schema'
 import { findControllerWorker } from '#machines/components'
+import { rejectOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import type { ComponentName } from '#runtime/cluster-state/names/component-name'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { type DrawStatechartOptions, drawStatechart as drawAnyMachine } from '#runtime/diagrams/statechart/draw'
@@ -41,6 +42,7 @@ export async function drawStatechart<Slide extends boolean | undefined = undefin
 ): Promise<Drawing<Slide>> {
   checkArguments('drawStatechart(subject, options)', arguments, [v.unknown(), optionsObjectSchema])
   if (typeof subject === 'string') return (await import('./draw-component.ts')).drawByName(subject, options)
+  rejectOtherXStateVersion(subject, 'drawStatechart: the machine')
   if (subject?.root === undefined)
     throw new DiagramOptionsError(
       "drawStatechart takes the result of createMachine, or the name of a component such as 'deployment-controller'",

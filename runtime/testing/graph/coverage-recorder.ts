@@ -7,6 +7,7 @@ import { isMachine } from '#runtime/actor-system/engines/xstate/actor-kind'
 import { listEnteredStates, readConfiguration } from '#runtime/actor-system/observation/entry-counts'
 import type { Simulation } from '#runtime/actor-system/simulation/simulation'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/actor-system/statechart/coverage'
+import { rejectOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { measureTransitions } from '../engine/coverage/machines.ts'
@@ -44,6 +45,7 @@ export interface CoverageRecorder {
  */
 export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecorder {
   rejectExtraArguments('createCoverageRecorder(machine)', arguments)
+  rejectOtherXStateVersion(machine, 'createCoverageRecorder: the machine')
   if (!isMachine(machine))
     throw new UsageError("createCoverageRecorder takes a machine, such as kubeletMachine from 'kube-orrery/machines'")
   const reached = new Set<object>()

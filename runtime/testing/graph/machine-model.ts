@@ -33,6 +33,7 @@ import { explainMachineCaption } from '#runtime/actor-system/statechart/captions
 import { formatStatePath, listStateNodes } from '#runtime/actor-system/statechart/coverage'
 import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
 import { getActiveStates } from '#runtime/actor-system/statechart/xstate-internals'
+import { rejectOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import { assertKnownImplementations } from '#runtime/cluster/statecharts/machine-variant'
 import { type ModelCoverage, measureCoverage } from './coverage.ts'
 import { mayComeNext } from './deadlines.ts'
@@ -224,6 +225,7 @@ export function buildMachineModel<M extends AnyStateMachine>(
       return [path] as ReturnType<MachineModel<M>['getPathsFromEvents']>
     },
     replay(path, variant = machine) {
+      rejectOtherXStateVersion(variant, 'replay: the machine')
       checkArguments('replay(path, machine)', arguments, [
         pathSchema,
         v.optional(v.custom(isMachine, expecting('a machine'))),
@@ -255,6 +257,7 @@ export function resolveSettings<M extends AnyStateMachine>(
   machine: M,
   options: MachineModelOptions<M>,
 ): SearchSettings {
+  rejectOtherXStateVersion(machine, 'The model')
   if (!isMachine(machine)) throw new UsageError('a model needs an XState 5 machine; pass the result of createMachine')
   const { input: _input, runs: _runs, events = [], maxDepth = 500, maxStates = DEFAULT_MAX_STATES, ...others } = options
   for (const [name, value] of Object.entries(others)) {

@@ -8,6 +8,7 @@ import type { HistoryEntry } from '#machines/container/network/history'
 import { getRequestedHost } from '#machines/container/network/request-names'
 import { isMachine } from '#runtime/actor-system/engines/xstate/actor-kind'
 import { findLinearizabilityViolations } from '#runtime/actor-system/simulation/explore/linearizable'
+import { rejectOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import { Traffic } from '#runtime/cluster/traffic/traffic'
 import { PASSES_ADVICE } from '#runtime/cluster-state/condition'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
@@ -54,6 +55,7 @@ export function createLinearizable(run: TestRun) {
   let calls = 0
   return function linearizable(requests: unknown, machine: unknown, functions: unknown): void {
     rejectExtraArguments('linearizable(requests, machine, checks)', arguments)
+    rejectOtherXStateVersion(machine, 'linearizable: the machine')
     const { cluster, diagnostics } = run
     if (!(requests instanceof Traffic && isMachine(machine) && isPlainData(functions)))
       throw new UsageError(

@@ -3,6 +3,7 @@
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
 import { UsageError } from '#actor-model/options/usage-error'
 import { listStateNodes } from '#runtime/actor-system/statechart/coverage'
+import { rejectOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import type { StateChange } from '#runtime/inspection/lifecycle/history'
 import { ABSENT, NO_STATUS, type StateNames } from '#runtime/inspection/lifecycle/states'
 import type { DiagnosticInput, WarningInput } from '../engine/verdict.ts'
@@ -28,6 +29,7 @@ export class ConformanceChecker {
 
   /** @throws {UsageError} When `machine` is not a machine, or has parallel or history states. */
   constructor(machine: AnyStateMachine, formatTime: (atMs: number) => string) {
+    rejectOtherXStateVersion(machine, 'The machine of the lifecycle')
     if (machine?.root === undefined)
       throw new UsageError(
         'expected a state machine that lists the legal changes of an object. Pass the result of createMachine, or a built-in machine such as podLifecycleMachine.',

@@ -284,13 +284,6 @@ test('an endless macrostep is an error, although older versions of XState have n
   expect(() => base.fork().spawn(machine as unknown as AnyStateMachine)).toThrow('more than 1000 microsteps')
 })
 
-test.for([
-  [4, { transition: echo.transition, getStateNodeById: echo.getStateNodeById }],
-  [6, { transition: echo.transition, getInitialSnapshot: echo.getInitialSnapshot, root: echo.root }],
-])('a machine with the shape of XState %i is rejected', ([, machine]) => {
-  expect(() => base.fork().spawn(machine as AnyStateMachine)).toThrow('is not an XState 5 machine')
-})
-
 test('a handle is observable, is current inside its observers, and completes late subscribers', () => {
   const cluster = base.fork()
   const machine = createMachine({

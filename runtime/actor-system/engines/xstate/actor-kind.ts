@@ -1,12 +1,13 @@
 /** Tells the kinds of XState actor logic apart, without calling the function that a user passed to `fromPromise` etc. */
+
 import { type AnyActorLogic, type AnyStateMachine, createMachine } from 'xstate'
 import { getAsyncKind } from '../../statechart/xstate-internals.ts'
+import { findOtherXStateVersion } from '../../statechart/xstate-version.ts'
 
 /** Checks the shape, because the logic may come from another copy of XState 5. */
 export function isActorLogic(logic: unknown): logic is AnyActorLogic {
   if (typeof logic !== 'object' || logic === null) return false
-  const isXState6Machine = 'root' in logic && !('implementations' in logic)
-  return 'getInitialSnapshot' in logic && 'transition' in logic && !isXState6Machine
+  return 'getInitialSnapshot' in logic && 'transition' in logic && findOtherXStateVersion(logic) === undefined
 }
 
 export const isMachine = (logic: unknown): logic is AnyStateMachine => isActorLogic(logic) && 'root' in logic

@@ -49,6 +49,7 @@ import {
   setParent,
   type XStateMicrostep,
 } from '../../statechart/xstate-internals.ts'
+import { rejectOtherXStateVersion } from '../../statechart/xstate-version.ts'
 import { assertMicrostepLimit } from '../interpreter.ts'
 import type { StepEnvironment } from '../logic.ts'
 import { refuseAtAnyTime } from '../reentry.ts'
@@ -367,6 +368,7 @@ export class XStateStep implements ScopeHost<ActorReference>, ReferenceResolver,
    */
   createChild(actor: AnnouncedChild): void {
     const { id, src, logic } = actor
+    rejectOtherXStateVersion(logic, `${this.address}: the spawned actor`)
     const { input, systemId, syncSnapshot } = actor.options
     if (systemId && this.tree.listRegisteredActors().has(systemId))
       throw new Error(`Actor with system ID '${systemId}' already exists.`)

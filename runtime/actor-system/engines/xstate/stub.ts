@@ -1,8 +1,9 @@
 /** The actor logic that runs in place of a promise, callback or observable. Its snapshots have the original's shape. */
+
 import type { AnyActorLogic, AnyActorScope, AnyEventObject, EventObject, Snapshot } from 'xstate'
+import { UnsupportedActorError } from '#actor-model/options/usage-error'
 import { type AsyncActorKind, sendToParent } from '../../statechart/xstate-internals.ts'
 import type { ParsedStub } from '../stub-types.ts'
-import { UnsupportedActorError } from './validate.ts'
 
 /** The topic of the notes that name the stubs in use. */
 export const USED_STUB_TOPIC = 'used-stub'

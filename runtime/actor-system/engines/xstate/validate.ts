@@ -1,15 +1,12 @@
 /** Lists the actors that a machine declares, and rejects those that have no logic or have a mistake. */
+
 import type { AnyActorLogic, AnyStateMachine, AnyStateNode } from 'xstate'
 import { listAllStateNodes } from '#actor-model/base/state-nodes'
-import { ActorUsageError, UsageError } from '#actor-model/options/usage-error'
+import { UnsupportedActorError, UsageError } from '#actor-model/options/usage-error'
 import { formatStateLocation } from '../../statechart/unsupported.ts'
+import { rejectOtherXStateVersion } from '../../statechart/xstate-version.ts'
 import { findMistakes, usesActionHelpers } from '../lint.ts'
 import { isActorLogic, isMachine } from './actor-kind.ts'
-
-/** Thrown for an actor that has no logic, and for a stub that does not fit its actor. */
-export class UnsupportedActorError extends ActorUsageError {
-  override name = 'UnsupportedActorError'
-}
 
 /** The fields of an invocation or spawn that name its actor. */
 export interface ActorNaming {
@@ -31,13 +28,14 @@ export function listActorNames({ id, systemId, src }: ActorNaming): string[] {
 /**
  * Lists the actors in `setup`, `invoke` and `spawnChild`, at any depth. What a function spawns is known only when it runs.
  *
- * @throws {UnsupportedActorError} When the logic, or an actor that it declares or invokes, is not XState logic.
+ * @throws {UnsupportedActorError} When the logic, or an actor that it declares or invokes, is not logic of XState 5.
  * @throws {UsageError} When one of them is written with `createActionHelpers` and has a mistake.
  */
 export function listDeclaredActors(root: unknown): DeclaredActor[] {
   const declared: DeclaredActor[] = []
   const visited = new Set<unknown>()
   const visit = (logic: unknown, names: readonly string[], location: string): void => {
+    rejectOtherXStateVersion(logic, location)
     if (!isActorLogic(logic))
       throw new UnsupportedActorError(
         `${location} is not an XState 5 machine or other actor logic. Provide the result of createMachine or fromPromise, for example.`,

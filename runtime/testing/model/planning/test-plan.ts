@@ -16,6 +16,7 @@ import { builtInMachines } from '#machines/catalogue'
 import { explainMachineCaption } from '#runtime/actor-system/statechart/captions'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/actor-system/statechart/coverage'
 import { formatStateValue } from '#runtime/actor-system/statechart/state-value'
+import { rejectOtherXStateVersion } from '#runtime/actor-system/statechart/xstate-version'
 import { isWarningOn, parseWarningId } from '#runtime/cluster/config/warnings'
 import {
   createDiagnostic,
@@ -97,6 +98,7 @@ type ThrowIfProblem = (problem: string | undefined) => void
  */
 export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, S>): ModelPlan {
   const name = input?.machine?.id === undefined ? 'model' : `model "${input.machine.id}"`
+  rejectOtherXStateVersion(input?.machine, `${name}: the machine`)
   const test = parseModelTest(input, name)
   const reject: ThrowIfProblem = (problem) => {
     if (problem !== undefined) throw new UsageError(`${name}: ${problem}`)
