@@ -119,15 +119,16 @@ test.for<[string, Files, number]>([
 })
 
 test('what 0.2.0 writes after an interrupted conversion is converted too', async () => {
-  const states = await listKilledStates(toFormat1(readLmdb(3)))
+  const states = await listKilledStates(toFormat1(readLmdb(4)))
   // That release refuses any other format.
   const usable = states.filter((state) => String(state['format.json']).includes('1'))
   expect(usable.at(-1)?.['cluster.sqlite']?.includes('of round 2')).toBe(true)
   for (const state of usable) {
     expect(state['cluster.mdb']).toBeDefined()
-    const path = createDirectory({ ...state, 'cluster.mdb': readLmdb(4) })
+    // This file stands for the later one, because it lacks some records and has others with different values.
+    const path = createDirectory({ ...state, 'cluster.mdb': readLmdb(3) })
     await useDirectory(path)
-    expect(await useDirectory(path)).toEqual(listRecords(4))
+    expect(await useDirectory(path)).toEqual(listRecords(3))
   }
 })
 
