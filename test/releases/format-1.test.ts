@@ -181,6 +181,7 @@ test.for<[string, (bytes: Buffer) => Buffer, string]>([
   ['empty', () => Buffer.of(), 'cannot be read'],
   ['no database', () => Buffer.alloc(9_999), 'cannot be read'],
   ['cut off', (bytes) => bytes.subarray(0, bytes.length / 2), 'cannot be read'],
+  ['damaged in its latest transaction', (bytes) => bytes.fill(0, 152, 160), 'cannot be read'],
   ['circular', addCycle, 'cannot be read'],
   ['without a root', (bytes) => bytes.fill(0xff, 136, 144), 'does not match its checksum'],
   [

@@ -54,7 +54,10 @@ function readLatestMeta(read: ReadBytes): Buffer {
   const second = read(first.readUInt32LE(META.pageBytes), META.end)
   if ([first, second].some((meta) => meta.readUInt32LE(META.magic) !== MDB_MAGIC))
     throw new RangeError('The file is no LMDB database.')
-  return first.readBigUInt64LE(META.transaction) >= second.readBigUInt64LE(META.transaction) ? first : second
+  const lead = first.readBigUInt64LE(META.transaction) - second.readBigUInt64LE(META.transaction)
+  // The two pages take turns. Damage to either number could select the earlier state, whose checksum is right too.
+  if (lead < -1n || lead > 1n) throw new RangeError('The transactions of the meta pages are not consecutive.')
+  return lead >= 0n ? first : second
 }
 
 function readTree(read: ReadBytes): Map<string, string> {
