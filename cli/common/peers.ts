@@ -1,6 +1,7 @@
 /** Checks the required peer dependencies before Node.js loads them. This module must not import one. */
 import { createRequire } from 'node:module'
 import satisfies from 'semver/functions/satisfies.js'
+import { findNodeProblem } from '../node-version.js'
 
 interface PeerManifest {
   readonly peerDependencies: Record<string, string>
@@ -36,10 +37,10 @@ function findVersion(name: string): string | undefined {
 /**
  * Loads a peer dependency after checking the versions. A static `import` would fail before the check could run.
  *
- * @throws {Error} When a required peer is missing or outside its range.
+ * @throws {Error} When Node.js is too old, or a required peer is missing or outside its range.
  */
 export function requirePeer(specifier: string): unknown {
-  const problem = findPeerProblem()
+  const problem = findNodeProblem() ?? findPeerProblem()
   if (problem !== undefined) throw new Error(problem)
   return require(specifier)
 }

@@ -3,7 +3,6 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
-import { installNodeJsVersion } from '../support/install-node.ts'
 import { buildCheckout, installWithComparisons } from './checkout.ts'
 import { COMPARISONS } from './comparisons/rows.ts'
 import { median } from './median.ts'
@@ -36,10 +35,9 @@ const program = new Command('npm run bench --')
   .option('--only <rows>', `comma-separated rows, or "peers" for all comparisons: ${allNames.join(', ')}`)
   .option('--runs <count>', 'cold runs per row', Number, 5)
   .option('--against <commit>', 'also measure this commit, or a folder in which one is built, in alternating runs')
-  .option('--node <major>', 'run on another version of Node')
   .option('--json', 'print JSON')
   .parse()
-const { only, runs, against, node, json } = program.opts()
+const { only, runs, against, json } = program.opts()
 
 const selected = only?.split(',').flatMap((name) => (name === 'peers' ? [...COMPARISONS.keys()] : name))
 const names = selected ?? allNames.filter((name) => !OPTIONAL_WORKLOADS.includes(name))
@@ -54,8 +52,6 @@ if (
 )
   program.error(`--against: "${against}" is neither a commit in this repository nor a folder with ${WORKLOAD_WORKER}.`)
 
-const binary =
-  node === undefined ? process.execPath : resolve(installNodeJsVersion(node, `node_modules/.cache/bench-node-${node}`))
 console.error('Building')
 const currentBuild = await prepareBuild(buildCheckout())
 let baselineBuild: Build | undefined
@@ -105,7 +101,7 @@ function measureRow(name: string) {
 
 /** Returns why there is no sample, if there is none. */
 function addSample({ args, cwd, samples }: Side, limitSeconds: number | undefined): string | undefined {
-  const { error, status, stdout, stderr } = spawnSync(binary, ['--max-old-space-size=6144', ...args], {
+  const { error, status, stdout, stderr } = spawnSync(process.execPath, ['--max-old-space-size=6144', ...args], {
     cwd,
     encoding: 'utf8',
     timeout: limitSeconds && limitSeconds * 1_000,

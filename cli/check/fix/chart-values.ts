@@ -44,9 +44,8 @@ function listValuePrefixes(files: ReadonlyMap<string, string>, folder: string): 
 /** @param userValues The texts of the files of `--values`. */
 export function listChartValues(files: ReadonlyMap<string, string>, userValues: readonly string[]): ChartValue[] {
   const found = new Map<string, ChartValue>()
-  const get = (path: readonly string[]): ChartValue => {
-    return found.getOrInsertComputed(JSON.stringify(path), () => ({ path, values: [], uses: [] }))
-  }
+  const get = (path: readonly string[]): ChartValue =>
+    found.getOrInsert(JSON.stringify(path), { path, values: [], uses: [] })
   const addTree = (path: readonly string[], value: unknown): void => {
     if (path.length > 0) get(path).values.push(value)
     if (isRecord(value) && path.length < MAX_VALUES_DEPTH)

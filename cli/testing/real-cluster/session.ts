@@ -77,7 +77,7 @@ export class RealClusterSession {
     ignored,
     execute,
   }: RealRunRequest<O>) {
-    // Output and vitest's calls to its main process finish first. Vitest 3 fails a call that is open for a minute.
+    // Output and vitest's calls to its main process finish first.
     if (this.connectionError === undefined) await new Promise((resolve) => setRealTimeout(resolve, PAUSE_BEFORE_RUN_MS))
     const run = new RealRun(describePosition, (alias) => this.connect(alias))
     let outcome: Partial<O> = {}

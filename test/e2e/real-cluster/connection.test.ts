@@ -22,7 +22,7 @@ import { expectFileMode, skipOnWindows, skipUnlessInstalled } from '#test/suppor
 import { explainMissing } from '#test/support/real-kubernetes'
 import { sampleRows } from '#test/support/soak'
 import { createDriver, type Driver } from './connection-driver.ts'
-import { RELEASE, STRIP_TYPES, startControlPlane } from './control-plane.ts'
+import { FROM_SOURCE, RELEASE, startControlPlane } from './control-plane.ts'
 
 const isInstalled =
   explainMissing(RELEASE, ['kube-apiserver', 'kube-controller-manager']) === undefined &&
@@ -750,7 +750,7 @@ describe('cleanup', () => {
       console.log(driver.namespace)
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 120_000)`
     const env = { ...process.env, TMPDIR: temporary }
-    const child = spawn(process.execPath, [...STRIP_TYPES, '--input-type=module', '--eval', script], {
+    const child = spawn(process.execPath, [...FROM_SOURCE, '--input-type=module', '--eval', script], {
       env,
       detached: true,
     })
