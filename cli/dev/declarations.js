@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { dirname, join, relative, sep } from 'node:path'
 import { ROOT, readJson } from './install.js'
 
-const COMPILER = join(ROOT, 'node_modules/typescript-7/bin/tsc')
+const COMPILER = join(ROOT, 'node_modules/@typescript/native/bin/tsc')
 const RELATIVE_IMPORT = /(?:from |import\(|import |module )['"](\.[^'"]+)\.[jt]s['"]/g
 
 export const isCompilerInstalled = () => existsSync(COMPILER)
