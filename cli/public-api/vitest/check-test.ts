@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module'
 import { describe, expect, test } from 'vitest'
 import { checkArguments } from '#actor-model/options/arguments'
 import { openObject } from '#actor-model/options/schema'
@@ -6,22 +5,8 @@ import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { MAX_TIMEOUT_MS } from '#runtime/testing/model/test-model'
 import { CHECK_SUITE_NAME, createCheckCases } from '../check-test.ts'
 
-/** Whether vitest runs with `-u`. It has no documented way to ask, and the getter is younger than the field behind it. */
-function isUpdatingSnapshots(): boolean {
-  const { snapshotUpdateState, _updateSnapshot } = Object(expect.getState().snapshotState)
-  return (snapshotUpdateState ?? _updateSnapshot) === 'all'
-}
-
-/**
- * Vitest 3 prints an error's message twice: in the list of cases, and among the failures. It prints `diff` only among the
- * failures, so all lines but the first go there.
- */
-function toPrintedOnce(error: Error): Error {
-  const { version } = createRequire(import.meta.url)('vitest/package.json') as { version: string }
-  const [message, ...rest] = error.message.split('\n')
-  if (!version.startsWith('3.') || rest.length === 0) return error
-  return Object.assign(new Error(message), { name: error.name, diff: rest.join('\n').trim() })
-}
+/** Whether vitest runs with `-u`. */
+const isUpdatingSnapshots = (): boolean => expect.getState().snapshotState.snapshotUpdateState === 'all'
 
 /**
  * Declares vitest cases that run the manifest check on every workload of your application: `start`, `reapply`,
@@ -46,7 +31,7 @@ export function checkTest(app: ClusterOptions): void {
         if (outcome.status !== 'failed') return
         // Vitest prints only the first of the errors that have the same stack, below the names of all their cases. A JUnit
         // report still has the message of each.
-        throw Object.assign(toPrintedOnce(outcome.error), { stack: (outcome.first ?? outcome).error.stack })
+        throw Object.assign(outcome.error, { stack: (outcome.first ?? outcome).error.stack })
       })
   })
 }

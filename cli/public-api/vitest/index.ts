@@ -4,7 +4,7 @@
  * @module kube-orrery/vitest
  */
 
-import nodeModule from 'node:module'
+import { flushCompileCache } from 'node:module'
 import { expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { checkArguments } from '#actor-model/options/arguments'
@@ -56,8 +56,7 @@ enableKubectlFiles()
 enableHelm()
 enableSimulationNotice()
 // The starter's setup file enables the compile cache of Node.js, but vitest ends its workers before they save it.
-const { flushCompileCache } = nodeModule as { flushCompileCache?: () => void }
-flushCompileCache?.()
+flushCompileCache()
 
 declare module 'vitest' {
   interface Matchers extends ClusterMatchers {}
