@@ -1,34 +1,25 @@
 /** This file loads vitest, so it is apart from `filter.ts`, which entry points that work without vitest import too. */
-import { chai, type RunnerTestCase } from 'vitest'
-import { tryCall } from '#actor-model/base/try-call'
-import { findTestRedactor } from '#runtime/inspection/redaction/redact'
-import { filterTestErrors } from './filter.ts'
+import { type RunnerTask, TestRunner } from 'vitest'
+import { filterRemainingErrors } from './filter.ts'
 
 /**
- * Filters the errors of each plain `test` that calls `expect`, which may quote a pod's log or a Secret. Vitest passes the
- * running test to every assertion through `withTest`. A `beforeEach` hook would reach only the first file that imports
- * this module, if files share their modules.
+ * Filters the errors of plain tests and of hooks, whose assertions may quote a pod's log or a Secret.
+ *
+ * This extends two methods of Vitest's runner API in place, because a library cannot choose the runner. An `afterEach`
+ * hook would reach only the first file that imports this module, if files share their modules. And the global `expect`
+ * does not know which of several concurrent tests has called it.
  */
 export function filterPlainTests(): void {
-  // Each retry of a test has a new list of hooks.
-  const filteredHookLists = new WeakSet<object>()
-  const addFilter = (test: RunnerTestCase & { readonly onFailed?: object }): void => {
-    const isFiltered = test.onFailed !== undefined && filteredHookLists.has(test.onFailed)
-    // A scenario or model filters its errors with its own list of values.
-    if (isFiltered || findTestRedactor() !== undefined) return
-    // Vitest refuses this inside `onTestFinished`, where an assertion must still work.
-    tryCall(() => test.context.onTestFailed(filterTestErrors))
-    filteredHookLists.add(test.onFailed ?? [])
+  for (const name of ['onAfterRetryTask', 'onAfterRunSuite'] as const) {
+    const original: unknown = TestRunner.prototype[name]
+    // Without this check, assertions would silently print Secrets.
+    if (typeof original !== 'function')
+      throw new Error(
+        'kube-orrery cannot redact Secrets in the assertions of this version of Vitest. Install a version that docs/reference/platforms.md lists.',
+      )
+    TestRunner.prototype[name] = function (this: TestRunner, task: RunnerTask, ...rest: unknown[]) {
+      filterRemainingErrors(task)
+      return original.call(this, task, ...rest)
+    }
   }
-  const { prototype } = chai.Assertion
-  const withTest: unknown = Reflect.get(prototype, 'withTest')
-  // Vitest does not document this method. Without it, assertions would silently print Secrets.
-  if (typeof withTest !== 'function')
-    throw new Error(
-      'kube-orrery cannot redact Secrets in the assertions of this version of Vitest. Install a version that docs/reference/platforms.md lists.',
-    )
-  Reflect.set(prototype, 'withTest', function (this: object, test: RunnerTestCase) {
-    addFilter(test)
-    return withTest.call(this, test)
-  })
 }

@@ -1,6 +1,6 @@
 /** Models as vitest cases. It does not import vitest, because `kube-orrery/testing` uses it in Node.js too. */
 
-import type { TestContext } from 'vitest'
+import type { RunnerTestCase, TestContext } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { checkArguments } from '#actor-model/options/arguments'
 import { openObject } from '#actor-model/options/schema'
@@ -9,6 +9,7 @@ import { SecretRedactor } from '#runtime/inspection/redaction/redact'
 import { planModelTest } from '#runtime/testing/model/planning/test-plan'
 import { ModelRunner } from '#runtime/testing/model/run-model'
 import {
+  type JudgedCase,
   MAX_TIMEOUT_MS,
   type ModelReporter,
   registerModelCases,
@@ -19,7 +20,7 @@ import { filterError } from '../../output/filter-error.ts'
 import { createRealModelRunner } from '../../testing/real-cluster/run-model.ts'
 import { findSessionOfEnvironment } from '../../testing/real-cluster/session.ts'
 import { awaitWithinTimeout } from '../../testing/runs/model-timeout.ts'
-import { filterTestErrors } from './filter.ts'
+import { withFilteredErrors } from './filter.ts'
 import type { AssertModelVerdict } from './model-report.ts'
 
 /** See `testModel` in `kube-orrery/testing`. */
@@ -28,9 +29,7 @@ export function testModelWithReports<M extends AnyStateMachine, S = Cluster>(opt
   let assertModelVerdict: AssertModelVerdict | undefined
   // The paths of a model share their runs, so they count as one test.
   const redactor = new SecretRedactor()
-  const report: ModelReporter = async (judge, context) => {
-    const { task, onTestFailed } = context as Partial<TestContext>
-    onTestFailed?.((failed) => withRedactor(redactor, () => filterTestErrors(failed)))
+  const report = async (judge: () => Promise<JudgedCase>, task: RunnerTestCase | undefined): Promise<void> => {
     // The imports are lazy, because they load much of the CLI, which other users of `kube-orrery/testing` do not need.
     const { createModelAssertion } = await import('./model-report.ts')
     const { keepUserFrames, withDeepStacks } = await import('../user-frames.ts')
@@ -42,11 +41,21 @@ export function testModelWithReports<M extends AnyStateMachine, S = Cluster>(opt
       const { referToCheck } = await import('../failed-install.ts')
       const reference = referToCheck(options.cluster, error)
       if (reference !== undefined) throw reference
-      keepUserFrames(error)
-      throw onTestFailed === undefined ? filterError(error) : error
+      throw keepUserFrames(error)
     }
   }
-  const reportWithRedactor: ModelReporter = (...args) => withRedactor(redactor, () => report(...args))
+  const reportWithRedactor: ModelReporter = (judge, context) => {
+    const { task, onTestFailed } = context as Partial<TestContext>
+    if (task !== undefined && onTestFailed !== undefined)
+      return withFilteredErrors(task, () => report(judge, task), redactor)
+    return withRedactor(redactor, async () => {
+      try {
+        await report(judge, task)
+      } catch (error) {
+        throw filterError(error)
+      }
+    })
+  }
   const session = findSessionOfEnvironment()
   const createRunner = (): ModelRunner => {
     const plan = planModelTest(options)

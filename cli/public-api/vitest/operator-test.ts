@@ -27,9 +27,9 @@ import { createScenarioSetup, ScenarioRunner } from '../../testing/runs/run-scen
 import type { LoadedScenario } from '../../testing/test-files/load.ts'
 import { listPathScenarios } from '../../testing/test-files/model-scenarios.ts'
 import { countEarlierWithSameName, toUniqueName } from '../../testing/test-files/tasks.ts'
+import { withFilteredErrors } from './filter.ts'
 import { withoutFailureReports } from './matchers.ts'
 import { assertVerdict } from './report.ts'
-import { withFilteredErrors } from './scenario-test.ts'
 
 /** A test that passes is silent, unless its author would wonder whether it hangs. */
 const MIN_ANNOUNCED_MS = 60_000
@@ -103,7 +103,7 @@ export function operatorTest<M extends AnyStateMachine, S = Cluster>(input: Oper
       const loaded = { file: task.file.filepath, ...each, name, initialManifests, operatorCommand }
       const strategy = { kind: 'systematic', options, operator } as const
       timer.startSearch(each.name, cases.length - i)
-      return withFilteredErrors(() => assertOperator(loaded, strategy, timer, listWarnings))
+      return withFilteredErrors(task, () => assertOperator(loaded, strategy, timer, listWarnings))
     })
 }
 

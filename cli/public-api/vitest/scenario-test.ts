@@ -1,6 +1,4 @@
-import { onTestFailed, test } from 'vitest'
-import { SecretRedactor } from '#runtime/inspection/redaction/redact'
-import { withRedactor } from '../../output/filter.ts'
+import { type RunnerTestCase, TestRunner, test } from 'vitest'
 import type { LoadedScenario } from '../../testing/test-files/load.ts'
 import {
   createScenarioTest,
@@ -9,8 +7,7 @@ import {
 } from '../../testing/test-files/scenario-test-options.ts'
 import { countEarlierWithSameName, toUniqueName } from '../../testing/test-files/tasks.ts'
 import { runScenarioTest } from '../scenario-test.ts'
-import { keepUserFrames } from '../user-frames.ts'
-import { filterTestErrors } from './filter.ts'
+import { withFilteredErrors } from './filter.ts'
 import { withoutFailureReports } from './matchers.ts'
 
 /**
@@ -36,25 +33,18 @@ export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options,
   test(scenario.name, { timeout }, ({ task }) => {
     // A recording finds its test by name, and vitest allows several cases with one name.
     const name = toUniqueName(scenario.name, countEarlierWithSameName(task))
-    return assertScenario({ ...scenario, name, file: task.file.filepath }, options)
+    return assertScenario({ ...scenario, name, file: task.file.filepath }, options, task)
   }),
 )
 
 /**
  * Runs a scenario. Meanwhile, the matchers write no failure reports, because the scenario writes its own.
  *
+ * @param task Default: the test that started last, which among concurrent tests may be another.
  * @throws {Error} With the failure report, unless the scenario passes.
  */
-export const assertScenario = (scenario: LoadedScenario, options: ScenarioTestOptions): Promise<void> =>
-  withFilteredErrors(() => runScenarioTest(scenario, options, withoutFailureReports))
-
-/** Keeps Secret values out of the errors of the running test, including those of `expect.soft`, which are not thrown. */
-export async function withFilteredErrors(body: () => Promise<void>): Promise<void> {
-  const redactor = new SecretRedactor()
-  onTestFailed((context) => withRedactor(redactor, () => filterTestErrors(context)))
-  try {
-    await withRedactor(redactor, body)
-  } catch (error) {
-    throw keepUserFrames(error)
-  }
-}
+export const assertScenario = (
+  scenario: LoadedScenario,
+  options: ScenarioTestOptions,
+  task: RunnerTestCase = TestRunner.getCurrentTest<RunnerTestCase>(),
+): Promise<void> => withFilteredErrors(task, () => runScenarioTest(scenario, options, withoutFailureReports))

@@ -16,7 +16,7 @@ import {
 } from '#cli/output/filter'
 import { filterError } from '#cli/output/filter-error'
 import { getResultPath, saveResultFile } from '#cli/output/results'
-import { filterTestErrors } from '#cli/public-api/vitest/filter'
+import { filterRemainingErrors } from '#cli/public-api/vitest/filter'
 import type { ApiObject } from '#protocol/objects'
 import { LiveSession } from '#runtime/cluster/control/live-session'
 import { createCluster } from '#runtime/cluster/create'
@@ -291,7 +291,7 @@ test("the fields of vitest's errors are filtered despite a cycle, and the test's
   const data = { text: CANARY, self: {} }
   data.self = data
   const result = { errors: [{ message: 'failed', data }] }
-  filterTestErrors({ task: { result } } as never)
+  filterRemainingErrors({ result } as never)
   expect(result.errors).toMatchObject([{ message: 'failed', data: { self: { text: '<redacted>' } } }])
   expect(data.text).toBe(CANARY)
 })
