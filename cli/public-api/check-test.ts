@@ -30,7 +30,7 @@ import { CONFIG_ORIGIN, type ConfigOrigin } from '../input/config.ts'
 import { isVerboseRequested } from '../output/assumptions.ts'
 import { filterText, withRedactor } from '../output/filter.ts'
 import { filterError } from '../output/filter-error.ts'
-import { printErrorLineSync } from '../output/terminal.ts'
+import { printErrorLine } from '../output/terminal.ts'
 import { keepUserFrames } from './user-frames.ts'
 
 export const CHECK_SUITE_NAME = 'manifest check'
@@ -110,7 +110,7 @@ function judgeCases(run: SuiteRun, style: ReportStyle): CaseOutcome[] {
   ]
   const closingLines = formatClosingLines(run, style, problems.length > 0)
   // A reporter may hide the console output of a test that has passed.
-  if (problems.length === 0) printErrorLineSync(closingLines.join('\n'))
+  if (problems.length === 0) printErrorLine(closingLines.join('\n'))
   // A problem of no selected case, such as a failed start in a filtered run, belongs to the first one.
   const listCases = ({ subjects }: Problem): readonly ExperimentName[] => {
     const own = experiments.filter((name) => subjects.some((subject) => subject.experiments.includes(name)))

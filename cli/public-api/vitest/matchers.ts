@@ -38,11 +38,12 @@ import { containsCode } from '../../input/config.ts'
 import { listCaveats } from '../../inspector/caveats.ts'
 import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
 import { formatAssumptionSummary } from '../../output/assumptions.ts'
-import { filterText, getOutputRedactor, withRedactor } from '../../output/filter.ts'
+import { getOutputRedactor, withRedactor } from '../../output/filter.ts'
 import { getResultPath } from '../../output/results.ts'
 import { hasSpawnedMachines, toRecordedFailure } from '../../testing/runs/recording-setup.ts'
 import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../../testing/runs/verdict.ts'
 import { MATCHER } from './front-end.ts'
+import { printTestNotes } from './notes.ts'
 
 /**
  * The matchers that `kube-orrery/vitest` adds to `expect`. `toBecomeReady`, `toEventuallySatisfy` and `toAlwaysSatisfy`
@@ -117,7 +118,8 @@ let printed = { testPath: '', keys: new Set<string>() }
  *
  * @throws {UsageError} When the matcher is a test of its own, and its check was void.
  */
-function reportWarnings({ testPath = '' }: MatcherState, cluster: Cluster, result: RunResult): readonly Warning[] {
+function reportWarnings(state: MatcherState, cluster: Cluster, result: RunResult): readonly Warning[] {
+  const { testPath = '', currentTestName } = state
   // The failures are left out, because `.not` turns one into a pass.
   const { warnings } = judge([{ ...result, failures: [] }], { isExcerpt: true })
   const voidChecks = listVoidChecks([result])
@@ -134,7 +136,7 @@ function reportWarnings({ testPath = '' }: MatcherState, cluster: Cluster, resul
   for (const warning of warnings) {
     if (printed.keys.has(getDiagnosticKey(warning))) continue
     printed.keys.add(getDiagnosticKey(warning))
-    console.warn(filterText(formatWarningsAndUnchecked({ inconclusive: [], warnings: [warning] }).join('\n')))
+    printTestNotes(testPath, currentTestName, formatWarningsAndUnchecked({ inconclusive: [], warnings: [warning] }))
   }
   return warnings
 }

@@ -15,6 +15,7 @@ import { describeModelRun } from '../../testing/runs/model-run.ts'
 import { type RecordedModelRun, type RunRecording, recordModelPath } from '../../testing/runs/recording-setup.ts'
 import { formatWarningsAndUnchecked } from '../../testing/runs/verdict.ts'
 import { countEarlierWithSameName } from '../../testing/test-files/tasks.ts'
+import { printTestNotes } from './notes.ts'
 import { assertVerdict } from './report.ts'
 
 /** @param task The case, if the framework is vitest. @throws {Error} With the report, unless the verdict is a pass. */
@@ -30,21 +31,20 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
     return { ...verdict, warnings }
   }
   return async (judged, task) => {
+    // Node.js's test runner has no task, and runs each test file as the main module of a process.
+    const file = task?.file?.filepath ?? process.argv[1] ?? ''
     if ('repeated' in judged) {
       const { note, skip } = judged.repeated
       const lines = judged.verdict ? formatWarningsAndUnchecked(omitShownWarnings(judged.verdict), 'none') : []
-      const remarks = lines.join('\n')
       // A reporter shows the note of a skipped case on one line, if at all.
-      if (skip !== undefined && remarks !== '') console.warn(filterText(remarks))
-      return endRepeatedCase({ note: filterText(note), skip }, skip === undefined ? filterText(remarks) : '')
+      if (skip !== undefined) printTestNotes(file, name, lines)
+      return endRepeatedCase({ note: filterText(note), skip }, skip === undefined ? filterText(lines.join('\n')) : '')
     }
     const { verdict, failed, runner } = judged
     const { skippedWalks, skippedMidTimerPaths = [] } = verdict.coverage
-    if (verdict.ok && skippedWalks !== undefined)
-      console.info(filterText(`${name}: The random walks were skipped. ${skippedWalks}`))
-    for (const path of skippedMidTimerPaths) console.info(filterText(`${name}: ${describeSkippedMidTimerPath(path)}`))
-    // Node.js's test runner has no task, and runs each test file as the main module of a process.
-    const file = task?.file?.filepath ?? process.argv[1] ?? ''
+    const skipped = skippedMidTimerPaths.map(describeSkippedMidTimerPath)
+    if (verdict.ok && skippedWalks !== undefined) skipped.unshift(`The random walks were skipped. ${skippedWalks}`)
+    printTestNotes(file, name, skipped)
     // Each case that passes on a real cluster says so, which must not read like the verdict of the whole model.
     const title = verdict.realCluster && task ? task.name : name
     await assertVerdict({ name: title, file }, omitShownWarnings(verdict), (failure) => {

@@ -29,6 +29,7 @@ import {
 } from '../../testing/runs/verdict.ts'
 import type { LoadedScenario } from '../../testing/test-files/load.ts'
 import { createReportError } from '../user-frames.ts'
+import { printTestNotes } from './notes.ts'
 
 type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & {
   readonly recording: RunRecording
@@ -76,7 +77,7 @@ export async function assertVerdict<F extends Diagnostic>(
   ]
   const realCluster = formatRealCluster(verdict)
   if (verdict.ok) {
-    if (notes.length > 0) console.warn(filterText(notes.join('\n')))
+    printTestNotes(test.file, name, notes)
     const limits = formatMachineCoverage(verdict.coverage)
     if (hasTooFewRandomFaults(verdict.coverage)) limits.unshift(ONE_AT_A_TIME_NOTE)
     if (limits.length > 0) console.log(filterText(limits.join('\n')))

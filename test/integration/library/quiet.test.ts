@@ -34,7 +34,7 @@ const directory = createTempDirectory()
 
 function captureWarnings(): string[] {
   const texts: string[] = []
-  const warn = vi.spyOn(console, 'warn').mockImplementation((text) => void texts.push(text))
+  const warn = vi.spyOn(process.stderr, 'write').mockImplementation((text) => texts.push(String(text)) > 0)
   vi.stubEnv('ORRERY_RESULTS_DIR', directory)
   onTestFinished(() => {
     warn.mockRestore()
@@ -89,7 +89,7 @@ test.for([
     apply(POLICY)
     waitForReady({ stableFor: 0 })
   })
-  expect(warnings.map((text) => !text.includes('\n'))).toEqual([isOneLine])
+  expect(warnings.map((text) => /^verbose-1?\.ts > x\n.*\n$/.test(text))).toEqual([isOneLine])
 })
 
 test.each<[string, ScenarioBody]>([

@@ -43,7 +43,7 @@ const constant = scenario('s', options, body, { lookAhead: 0 })
 const hasNoFlag = (c: Cluster): boolean => !c.exists('configmap', 'flag')
 
 function silenceWarnings(): void {
-  const warn = vi.spyOn(console, 'warn').mockReturnValue()
+  const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => warn.mockRestore())
 }
 

@@ -33,7 +33,7 @@ const directory = createTempDirectory()
 const comparisons: Comparison[] = []
 
 beforeAll(() => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+  const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   return () => warn.mockRestore()
 })
 

@@ -155,7 +155,7 @@ test('the rollout test does not warn about an autoscaler that scales down', asyn
   const container = { resources: { requests: { cpu: '100m' } } }
   const project = new Project(directory, [createApp({ spec: { replicas: 3 }, container }), createAutoscaler(2)])
   await project.initFromManifests()
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+  const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => warn.mockRestore())
   expect(Object.values(await project.runExamples(/rollout/))).toEqual(['passed'])
   expect(warn.mock.calls.join()).not.toContain('WARN')

@@ -74,7 +74,7 @@ test('the command that inspects such a failure shows the same notes', async () =
 })
 
 test('the report of a matcher has the warnings that the matcher has printed', async (context) => {
-  const warn = vi.spyOn(console, 'warn').mockReturnValue()
+  const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => warn.mockRestore())
   const cluster = createCluster({ nodes: 0 })
   cluster.kubectl('create deployment web --image=nginx')
@@ -82,7 +82,7 @@ test('the report of a matcher has the warnings that the matcher has printed', as
   const message = matchers.toBecomeReady.call(expect.getState(), cluster, { within: '5s' }).message()
   // The report is written only when the test fails, which this one does not.
   await (context.task as { onFailed?: ((context: object) => unknown)[] }).onFailed?.pop()?.(context)
-  const printed = String(warn.mock.lastCall).split('\n')
+  const [_heading, ...printed] = String(warn.mock.lastCall?.[0]).trimEnd().split('\n')
   expect(printed[0]).toContain('WARN')
   expect(readReport(/Inspect: (.*)/.exec(message)?.[1] ?? '').caveats).toEqual(expect.arrayContaining(printed))
 })

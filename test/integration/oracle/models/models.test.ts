@@ -51,7 +51,7 @@ async function getResult(index: number): Promise<EngineResult> {
   return result
 }
 
-beforeEach(() => void vi.spyOn(console, 'warn').mockImplementation(() => undefined))
+beforeEach(() => void vi.spyOn(process.stderr, 'write').mockReturnValue(true))
 afterEach(() => void vi.restoreAllMocks())
 
 describe.each(indexes)('model %i', (index) => {

@@ -52,7 +52,7 @@ describe('a condition that reads nothing present', () => {
     ['toEventuallySatisfy', false],
     ['toEventuallySatisfy', true],
   ] as const)('%s warns once about a constant; negated: %s', (matcher, isNot) => {
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+    const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     onTestFinished(() => warn.mockRestore())
     const state = { isNot, testPath: `${matcher} ${isNot}` } as never
     const options = { stableFor: 0, ...(isNot && { within: 0 }) }
@@ -60,11 +60,11 @@ describe('a condition that reads nothing present', () => {
     const match = matchers[matcher] as typeof matchers.toEventuallySatisfy
     for (const condition of [() => !isNot, () => !isNot, (c: Cluster) => c.exists('deploy', 'web')])
       match.call(state, cluster, condition, options)
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('never changed')]])
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('never changed')])
   })
 
   test('a matcher warns in each of two files that share a process and the name of a test', () => {
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+    const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     onTestFinished(() => warn.mockRestore())
     for (const testPath of ['a.test.ts', 'b.test.ts']) {
       const state = { testPath, currentTestName: 'starts' } as never

@@ -160,7 +160,7 @@ test.each([
   [{ stableFor: '1m' }, true, 0],
   [{ stableFor: '1m', lookAhead: '3h' }, false, 0],
 ] as const)('toAlwaysSatisfy with %j passes before a late crash: %s', (options, pass, warnings) => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+  const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   const cluster = deployed.fork()
   cluster.apply(CRASHING)
   const hasNoRestart = (c: Cluster) => c.pod('db').restarts === 0

@@ -193,7 +193,7 @@ describe('a model', () => {
 
 describe('toAlwaysSatisfy', () => {
   function match(manifest: string, condition: (c: Cluster) => boolean | undefined, options: object) {
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+    const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     const cluster = deployed.fork()
     cluster.apply(manifest)
     const { pass } = matchers.toAlwaysSatisfy.call({} as never, cluster, condition, options)

@@ -133,9 +133,9 @@ test.each([200, 403])('a model that expects the status %i', async (status) => {
 })
 
 test('a matcher outside a scenario prints the warning, or names the rule in its failure', () => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => warn.mockRestore())
   expect(guessed.fork()).toBecomeReady({ stableFor: 0 })
-  expect(warn.mock.calls).toEqual([[expect.stringContaining(`[${WARNING}]`)]])
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining(`[${WARNING}]`)])
   expect(() => expect(guessed.fork()).toEventuallySatisfy(isEmpty, { within: '1s' })).toThrow(GUESS)
 })
