@@ -9,7 +9,7 @@ import { runComparison } from '../check/compare/variants.ts'
 import { toRelativePath } from '../common/confine.ts'
 import { EXIT_CODES } from '../common/errors.ts'
 import { addFlags, createCommandWithInputFlags } from '../input/options.ts'
-import { writeOutputFile } from '../output/files.ts'
+import { writeReportFile } from '../output/report-files.ts'
 import { printJson, printLine } from '../output/terminal.ts'
 import { createRunnerFlags, rejectWorkersWithQueue } from '../testing/jobs/options.ts'
 import { removeStaleReports } from '../testing/runs/reporters.ts'
@@ -43,6 +43,6 @@ export const compareCommand = () =>
       if (flags.json) printJson(comparison)
       else for (const line of formatComparison(comparison, flags.verbose === true)) printLine(line)
       if (flags.report === undefined) return
-      writeOutputFile(flags.report, renderComparisonPage(comparison), 'html')
-      if (!flags.json) printLine(`  Report: ${toRelativePath(flags.report)}`)
+      const isWritten = writeReportFile(flags.report, renderComparisonPage(comparison), 'html')
+      if (isWritten && !flags.json) printLine(`  Report: ${toRelativePath(flags.report)}`)
     })

@@ -1,5 +1,5 @@
 import * as v from 'valibot'
-import { type MatcherState, onTestFailed } from 'vitest'
+import type { MatcherState } from 'vitest'
 import type { StateValue } from 'xstate'
 import { isAssertionError } from '#actor-model/base/assertion'
 import { checkArguments } from '#actor-model/options/arguments'
@@ -39,7 +39,9 @@ import { listCaveats } from '../../inspector/caveats.ts'
 import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
 import { formatAssumptionSummary } from '../../output/assumptions.ts'
 import { getOutputRedactor, withRedactor } from '../../output/filter.ts'
+import { describeWriteError } from '../../output/report-files.ts'
 import { getResultPath } from '../../output/results.ts'
+import { printErrorLine } from '../../output/terminal.ts'
 import { hasSpawnedMachines, toRecordedFailure } from '../../testing/runs/recording-setup.ts'
 import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../../testing/runs/verdict.ts'
 import { MATCHER } from './front-end.ts'
@@ -91,7 +93,7 @@ const isInTestRun = (cluster: Cluster): boolean =>
 
 function reportFailure(
   cluster: Cluster,
-  name: string | undefined,
+  { task, currentTestName: name }: MatcherState,
   diagnostic: Diagnostic,
   warnings: readonly Warning[],
 ): string {
@@ -101,12 +103,20 @@ function reportFailure(
   const lines = formatFailure(failure.name, explainFailure(cluster, diagnostic))
   if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster.recording))
     lines.push(formatReplayCommands({ ...cluster.recording, failure })[0])
-  if (name === undefined) return [...lines, ...assumptions].join('\n')
+  if (task === undefined || name === undefined) return [...lines, ...assumptions].join('\n')
   const [report, failed] = [getResultPath(name, failure, 'html'), cluster.forkUnfrozen()]
   const redactor = getOutputRedactor()
   const caveats = listCaveats({ status: 'failed', assumptions: cluster.assumptions, warnings })
-  const writeReport = () => writeTraceReport(report, name, { ...traceCluster(failed, failure), caveats })
-  onTestFailed(() => withRedactor(redactor, writeReport), 600_000)
+  const writeReport = async (): Promise<void> => {
+    try {
+      await writeTraceReport(report, name, { ...traceCluster(failed, failure), caveats })
+    } catch (error) {
+      printErrorLine(`${report} was not written: ${describeWriteError(error)}`)
+    }
+  }
+  // Among concurrent tests, the global `expect` names the one that started last, which may pass.
+  const addHook = task.concurrent ? task.context.onTestFinished : task.context.onTestFailed
+  addHook(() => withRedactor(redactor, writeReport), 600_000)
   return [...lines, `  Inspect: ${report}`, ...assumptions].join('\n')
 }
 
@@ -187,7 +197,7 @@ function runClusterMatcher(
     object: failure?.object ?? null,
     ...(failure?.reads && { reads: failure.reads }),
   })
-  return { pass, message: () => reportFailure(received, state.currentTestName, diagnostic, warnings) }
+  return { pass, message: () => reportFailure(received, state, diagnostic, warnings) }
 }
 
 /** Makes each name that matches nothing count even beside a failure, which `.not` turns into a pass. */

@@ -16,7 +16,7 @@ import {
   TestNoteSelector,
 } from '../../output/assumptions.ts'
 import { filterText } from '../../output/filter.ts'
-import { UnsafeLinkError } from '../../output/links.ts'
+import { describeWriteError } from '../../output/report-files.ts'
 import { getResultPath } from '../../output/results.ts'
 import { printErrorLineSync } from '../../output/terminal.ts'
 import { isScenarioReference, listRecordedPrograms, type RunRecording } from '../../testing/runs/recording-setup.ts'
@@ -154,8 +154,7 @@ async function saveResults(
       machineCoverage: verdict.coverage.machines,
     })
   } catch (error) {
-    if (!(error instanceof UnsafeLinkError)) throw error
-    return [replay, `  The report was not saved: ${error.message}`]
+    return [replay, `  The report was not saved: ${describeWriteError(error)}`]
   }
   return [replay, `  Inspect: ${report}`]
 }

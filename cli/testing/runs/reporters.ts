@@ -7,7 +7,7 @@ import { formatSimulatedTime } from '#actor-model/options/duration'
 import { formatSimulatorAssumptions, mergeSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
 import { REDACTED } from '#runtime/inspection/redaction/redact'
 import { type Diagnostic, formatMessage, type Verdict } from '#runtime/testing/engine/verdict'
-import { writeOutputFile } from '../../output/files.ts'
+import { writeReportFile } from '../../output/report-files.ts'
 import { filterText } from '../../output/filter.ts'
 import { formatJunitSuites, type TestCase } from '../../output/junit.ts'
 import { escapeText, formatComment, formatDetails } from '../../output/markdown.ts'
@@ -66,8 +66,8 @@ export const filterReportedTest = (scope: TestScope, { formatReplay, ...data }: 
 /** Writes the files that `--junit` and `--markdown` ask for. */
 export function writeTestReports(command: string, flags: ReporterFlags, tests: readonly ReportedTest[]): void {
   if (flags.junit !== undefined)
-    writeOutputFile(flags.junit, formatJunitSuites(command, new Map([[command, tests.map(toTestCase)]])), 'xml')
-  if (flags.markdown !== undefined) writeOutputFile(flags.markdown, formatMarkdown(command, tests), 'markdown')
+    writeReportFile(flags.junit, formatJunitSuites(command, new Map([[command, tests.map(toTestCase)]])), 'xml')
+  if (flags.markdown !== undefined) writeReportFile(flags.markdown, formatMarkdown(command, tests), 'markdown')
 }
 
 /** Writes the `--report` of a test that has no simulated run to inspect: its printed result above its statechart. */
@@ -79,7 +79,7 @@ export async function writeStatechartReport(
   if (report === undefined) return
   const { renderStatechartHtml } = await import('../../output/statechart-html.ts')
   const preface = stripVTControlCharacters(lines.map(filterText).join('\n'))
-  writeOutputFile(report, await renderStatechartHtml(machine, { statechart: true }, preface), 'html')
+  writeReportFile(report, await renderStatechartHtml(machine, { statechart: true }, preface), 'html')
 }
 
 const getStatus = ({ verdict, checked = true }: ReportedTest) => (verdict.ok && !checked ? 'unchecked' : verdict.status)
