@@ -25,7 +25,8 @@ function filterErrors(task: RunnerTask, own: SecretRedactor, start = 0): void {
   let redactor = own
   if (isConcurrent(task)) {
     redactor = new SecretRedactor(own)
-    for (const other of [getOutputRedactor(), ...(concurrentRedactors.get(task.file) ?? [])]) redactor.merge(other.state)
+    for (const other of [getOutputRedactor(), ...(concurrentRedactors.get(task.file) ?? [])])
+      redactor.merge(other.state)
   }
   for (const [i, error] of errors.entries())
     if (i >= start) errors[i] = withRedactor(redactor, () => filterError(error))

@@ -79,7 +79,9 @@ test('the report of a matcher has the warnings that the matcher has printed', as
   const cluster = createCluster({ nodes: 0 })
   cluster.kubectl('create deployment web --image=nginx')
   cluster.kubectl.patch('deployment/web', { spec: { replicaz: 3 } })
-  const message = matchers.toBecomeReady.call({ ...expect.getState(), task: context.task }, cluster, { within: '5s' }).message()
+  const message = matchers.toBecomeReady
+    .call({ ...expect.getState(), task: context.task }, cluster, { within: '5s' })
+    .message()
   // The report is written only when the test fails, which this one does not.
   await (context.task as { onFailed?: ((context: object) => unknown)[] }).onFailed?.pop()?.(context)
   const [_heading, ...printed] = String(warn.mock.lastCall?.[0]).trimEnd().split('\n')
