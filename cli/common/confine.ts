@@ -27,6 +27,8 @@ export function findUnsafeReason(path: string, root: string): string | undefined
 export interface FolderListing {
   /** The regular files, also those behind links that stay inside the root. */
   readonly files: string[]
+  /** The folders that were entered, in which a new file would be listed too. */
+  readonly folders: string[]
   readonly unsafe: { readonly path: string; readonly reason: string }[]
 }
 
@@ -35,7 +37,7 @@ const MAX_VISITS_PER_FOLDER = 20
 
 /** Lists a folder as a tool that follows every link would see it. */
 export function listFolder(folder: string, root: string, isIgnored?: (path: string) => boolean): FolderListing {
-  const listing: FolderListing = { files: [], unsafe: [] }
+  const listing: FolderListing = { files: [], folders: [], unsafe: [] }
   const visits = new Map<string, number>()
   const visit = (path: string, ancestors: readonly string[]): unknown => {
     const reason = findUnsafeReason(path, root)
@@ -46,6 +48,7 @@ export function listFolder(folder: string, root: string, isIgnored?: (path: stri
     visits.set(real, count)
     if (ancestors.some((ancestor) => isInside(real, ancestor)) || count > MAX_VISITS_PER_FOLDER)
       return listing.unsafe.push({ path, reason: 'a circular link' })
+    listing.folders.push(path)
     const entries = readdirSync(path).map((name) => join(path, name))
     return entries.filter((entry) => !isIgnored?.(entry)).map((entry) => visit(entry, [...ancestors, real]))
   }

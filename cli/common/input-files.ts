@@ -1,4 +1,5 @@
-/** Says which files a test depends on. The inspector reloads the test when they change, and a queue compares them. */
+/** Says which files a test depends on. The inspector and Vitest run it again when they change, and a queue compares them. */
+import { addVitestDependencies, isVitestRecording } from './vitest-dependencies.ts'
 
 let listener: ((path: string) => void) | undefined
 let reloadsModules = false
@@ -11,10 +12,12 @@ export function setInputFileListener(next: typeof listener, options = { reloadsM
 
 export const areModulesReloaded = (): boolean => reloadsModules
 
-export const areInputFilesWatched = (): boolean => listener !== undefined || collector !== undefined
+export const areInputFilesWatched = (): boolean =>
+  listener !== undefined || collector !== undefined || isVitestRecording()
 
 /** Announces files or folders before they are read. They need not exist. */
 export function noteInputFiles(...paths: readonly string[]): void {
+  addVitestDependencies(paths)
   for (const path of paths) {
     listener?.(path)
     collector?.(path)

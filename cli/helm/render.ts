@@ -101,7 +101,7 @@ export function renderChart(
   const whole = listFolder(chart, root, readIgnoreRules(chart))
   const listing = { ...whole, files: whole.files.filter((file) => !settings.isExcluded?.(file)) }
   const { files } = listing
-  noteInputFiles(chart, join(chart, 'templates'), ...files, ...(options.values ?? []))
+  noteInputFiles(chart, join(chart, '.helmignore'), ...listing.folders, ...files, ...(options.values ?? []))
   const problem = options.needsWholeChart ? describeRefusedPath(chart, listing) : undefined
   if (problem !== undefined) throw new InvalidInputError(problem)
   const schema =

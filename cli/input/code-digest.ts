@@ -9,7 +9,10 @@ import { createImportResolver, isInstalledFile } from './import-resolver.ts'
 const IMPORT = /\b(?:from|import|require)\s*\(?\s*['"]([^'"\n]+)['"]/g
 
 /** Returns a digest of a module, and of all that it imports from the user's project. */
-export function digestModule(entry: string): string {
+export const digestModule = (entry: string): string => hashFiles(listModuleFiles(entry))
+
+/** Returns the absolute paths of a module, and of all that it imports from the user's project. */
+export function listModuleFiles(entry: string): Set<string> {
   const files = new Set([resolve(entry)])
   for (const file of files) {
     const resolveImport = createImportResolver(file)
@@ -18,5 +21,5 @@ export function digestModule(entry: string): string {
       if (found !== undefined && isFile(found) && !isInstalledFile(found)) files.add(found)
     }
   }
-  return hashFiles(files)
+  return files
 }

@@ -3,11 +3,11 @@
  * `fs.watch`, also works for a file that is missing, is replaced by a rename, or lies in a mounted folder.
  */
 import fs from 'node:fs'
-import { createRequire, syncBuiltinESMExports } from 'node:module'
+import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { tryCall } from '#actor-model/base/try-call'
 import { setInputFileListener } from '../common/input-files.ts'
+import { observeManifestReads } from '../common/manifest-reads.ts'
 import { PACKAGE_ROOT } from '../common/package-root.ts'
 import { isManifestFile, SKIPPED_NAME } from './manifests.ts'
 
@@ -27,7 +27,7 @@ const identifyByMetadata: IdentifyFile = (_, { ino, size, ctimeMs }) => `${ino} 
 export class InputWatcher {
   /** The version of each file when it was read, by absolute path. */
   readonly versions = new Map<string, string>()
-  private readonly restorers: readonly (() => void)[]
+  private readonly stopObserving: () => void
   private readonly identifyFile: IdentifyFile
   private runStartMs = Infinity
 
@@ -38,9 +38,7 @@ export class InputWatcher {
     this.identifyFile = identifyFile
     for (const path of paths) this.add(path)
     setInputFileListener((path) => this.add(path), { reloadsModules })
-    // A test may read a manifest itself, and pass the text to `apply`. Node.js has no hook for that.
-    this.restorers = [this.observeReads(fs, 'readFileSync'), this.observeReads(fs.promises, 'readFile')]
-    syncBuiltinESMExports()
+    this.stopObserving = observeManifestReads((path) => this.add(path))
   }
 
   /** Notes that the test's code is about to run. A file that is written from now on, and then read, is its output. */
@@ -67,8 +65,7 @@ export class InputWatcher {
 
   close(): void {
     setInputFileListener(undefined)
-    for (const restore of this.restorers) restore()
-    syncBuiltinESMExports()
+    this.stopObserving()
   }
 
   private add(file: string): void {
@@ -78,16 +75,6 @@ export class InputWatcher {
     // Watching what the test writes would load it again and again.
     const isOutput = (findStats(path)?.ctimeMs ?? 0) >= this.runStartMs
     if (!isOutput) this.versions.set(path, readVersion(path, this.identifyFile))
-  }
-
-  private observeReads(module: object, name: string): () => void {
-    const read = Reflect.get(module, name)
-    Reflect.set(module, name, (file: unknown, ...rest: unknown[]) => {
-      const path = file instanceof URL ? fileURLToPath(file) : file
-      if (typeof path === 'string' && /\.ya?ml$/.test(path)) this.add(path)
-      return read(file, ...rest)
-    })
-    return () => Reflect.set(module, name, read)
   }
 }
 

@@ -1,12 +1,13 @@
 /** Identifies a program by the content of its package, which is the same in every folder and on every machine. */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
-import { basename, dirname, join, posix, sep } from 'node:path'
+import { basename, dirname, join, posix, resolve, sep } from 'node:path'
 import { createPathsMatcher } from 'get-tsconfig'
 import { tryCall } from '#actor-model/base/try-call'
 import type { ProgramSource } from '#protocol/program'
 import type { ProgramImage } from '#protocol/program-image'
 import { findProject } from '../common/tsconfig.ts'
+import { addVitestDependencies } from '../common/vitest-dependencies.ts'
 import { isHiddenFromImage } from './hidden-files.ts'
 import { listSourceCandidates } from './messages.ts'
 
@@ -35,19 +36,24 @@ const summariesByVersion = new Map<string, FileSummary>()
 /** Returns the hash of the code and that of the other files, joined by a hyphen. */
 export function hashPackage(
   { root, entry, alias }: ProgramSource,
-  { config, shellScripts, dockerfileNote }: ProgramImage,
+  { config, shellScripts, dockerfileNote, modules }: ProgramImage,
 ): string {
   const describe = (path: string) => [path, digestFile(join(root, path))]
   const paths = listFiles(root, entry)
   const code = [entry, ...paths.filter((path) => CODE_FILE.test(path))].map(describe)
   const others = paths.filter((path) => !CODE_FILE.test(path)).map(describe)
   const aliasFiles = Object.values(alias).filter((target) => target.startsWith('.'))
-  for (const file of listOutsideFiles(root, entry, [...aliasFiles, ...paths])) {
+  const outsideFiles = listOutsideFiles(root, entry, [...aliasFiles, ...paths])
+  const lockFiles = findLockFiles(root)
+  addVitestDependencies(
+    [entry, ...modules, ...aliasFiles, ...outsideFiles, ...lockFiles].map((path) => resolve(root, path)),
+  )
+  for (const file of outsideFiles) {
     const group = CODE_FILE.test(basename(file)) ? code : others
     group.push([basename(file), digestFile(file)])
   }
   const replacements = Object.entries(alias).map(([name, target]) => [name, describe(target)])
-  const locks = findLockFiles(root).map(digestFile)
+  const locks = lockFiles.map(digestFile)
   const start = [config, shellScripts, dockerfileNote]
   return `${digest(JSON.stringify([code, replacements, locks, start]))}-${digest(JSON.stringify(others))}`
 }
@@ -68,6 +74,8 @@ export function listFiles(root: string, entry: string, leftOut = LEFT_OUT): stri
       else files.push(path)
     }
   }
+  // Another list would include what running tests writes.
+  if (leftOut === LEFT_OUT) addVitestDependencies([...folders, ...files].map((path) => join(root, path)))
   return files
 }
 

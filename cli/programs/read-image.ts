@@ -11,6 +11,7 @@ import type { ProgramImage } from '#protocol/program-image'
 import { isFile } from '../common/confine.ts'
 import { InvalidInputError } from '../common/errors.ts'
 import { findProject } from '../common/tsconfig.ts'
+import { addVitestDependencies } from '../common/vitest-dependencies.ts'
 import type { DockerfileStage } from './dockerfile.ts'
 import { leadsToEntry } from './leads-to-entry.ts'
 import { listFiles } from './package-hash.ts'
@@ -138,6 +139,7 @@ async function applyDefaultDockerfile(image: ProgramImage, source: ProgramSource
 async function applyDockerfile(image: ProgramImage, { root }: ProgramSource, file: string) {
   const { parseDockerfile } = await import('./dockerfile.ts')
   const name = toRelativePath(root, file)
+  addVitestDependencies([file])
   const { config, copies } = parseDockerfile(readFileSync(file, 'utf8'), name)
   const shellScripts = { ...image.shellScripts }
   for (const copy of copies)

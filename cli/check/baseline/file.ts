@@ -18,6 +18,7 @@ import type { Downtime } from '#runtime/manifest-check/downtime/types'
 import { findUnsafeReason, toRelativePath } from '../../common/confine.ts'
 import { InvalidInputError } from '../../common/errors.ts'
 import { readTextFile } from '../../common/text-file.ts'
+import { addVitestDependencies } from '../../common/vitest-dependencies.ts'
 import { findLine } from '../../input/config.ts'
 import { writeUnfilteredFile } from '../../output/files.ts'
 import { registerUntrustedText } from '../../output/filter.ts'
@@ -83,6 +84,7 @@ export const isUpdateRequested = (): boolean => process.env['ORRERY_UPDATE'] ===
 
 /** The file comes with a checkout, so a link in its place must not make the check read or replace another file. */
 function readBaselineText(file: string): string | undefined {
+  addVitestDependencies([file])
   if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return undefined
   const reason = findUnsafeReason(file, dirname(file))
   if (reason !== undefined) throw new InvalidInputError(`${file} is refused, because it is ${reason}`)

@@ -16,7 +16,8 @@ test('a change to a manifest or a program selects the tests, and their own outpu
   const root = join(realpathSync(project), '.checkouts/shop (1)')
   cpSync(join(project, 'vitest.config.mts'), join(root, 'vitest.config.mts'))
   writeFileSync(join(root, 'empty.test.ts'), '')
-  const vitest = await createVitest('test', { root, watch: false })
+  // The patterns alone are tested. A file that has never run has no record of its dependencies, and would be selected.
+  const vitest = await createVitest('test', { root, watch: false, experimental: { recordDependencies: false } })
   onTestFinished(() => vitest.close())
   const inputs = ['k8s/web.yaml', '.helm/templates/_helpers.tpl', 'src/server.ts', 'main.cjs', 'package.json']
   const others = ['orrery-results/failure.json', 'coverage/.tmp/1.json', 'other.test.ts', 'README.md']
