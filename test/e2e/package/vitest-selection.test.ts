@@ -7,10 +7,9 @@ import { mkdirSync, readFileSync, realpathSync, statSync, utimesSync, writeFileS
 import { basename, dirname, join } from 'node:path'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { type CliOptions, createVitest } from 'vitest/node'
-
-import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { useHelm } from '#test/support/helm'
 import { installPackage, runCommand } from '#test/support/installed-package'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
 
 const installed = await installPackage()
 const project = realpathSync(installed.project)

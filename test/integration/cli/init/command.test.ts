@@ -1,6 +1,6 @@
 /** What `orrery init --manifests` writes and says. The verdicts of its tests are in verdicts.test.ts. */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { parse } from 'yaml'
 import { initCommand } from '#cli/commands/init'
@@ -371,6 +371,14 @@ test('watch mode watches the folder of manifests that lie outside the project', 
   const project = new Project(directory, [createApp({ kind: 'DaemonSet' })])
   await project.initFromManifests()
   expect(project.read('vitest.config.mts')).toContain("const manifestFolders = ['../k8s']")
+})
+
+test('each file of a chart outside the project reruns the tests', async (context) => {
+  useHelm(context, 4)
+  const chart = writeChartOf(directory, [APP])
+  const project = new Project(directory, [])
+  await project.init('--manifests', chart)
+  expect(project.read('vitest.config.mts')).toContain(`*/)${basename(chart)}/*(`)
 })
 
 test('with only a DaemonSet, there is only the check, and an operated database is declared', async () => {

@@ -30,7 +30,7 @@ test.for([
   ['a run that passes', runCommand, [writeScenario(true)], 2],
   ['a failed run of manifests', runCommand, [broken], 1],
   ['a failed test', testCommand, [writeScenario(false), ...ONE_RUN], 1],
-  ['a failed check', checkCommand, [broken, '--experiment=start', `--sarif=${unwritable}/a.sarif`], 1],
+  ['a failed check', checkCommand, [broken, '--experiment=deploy', `--sarif=${unwritable}/a.sarif`], 1],
 ] as const)('after %s, an unwritable report does not prevent the others', async ([, command, args, exitCode]) => {
   const folder = mkdtempSync(join(directory, 'case-'))
   const [junit, markdown, report] = [join(unwritable, 'a.xml'), join(folder, 'a.md'), join(folder, 'a.html')]
