@@ -47,6 +47,10 @@ describe.concurrent('plain', () => {
     expect(cluster).toHaveEvent('matcher ' + password)
   })
 })
+describe('after', () => {
+  afterEach(() => expect('afterEach ' + password).toBe(''))
+  scenarioTest('passes', { apiOnly: true }, ({ assert }) => assert(true))
+})
 describe.concurrent('scenarios', () => {
   scenarioTest('first', { apiOnly: true }, ({ apply }) => {
     apply(toSecret(token))
@@ -54,10 +58,6 @@ describe.concurrent('scenarios', () => {
     expect('scenario ' + token).toBe('')
   })
   test('last', () => new Promise((resolve) => setTimeout(resolve, 10)))
-})
-describe('after', () => {
-  afterEach(() => expect('afterEach ' + password).toBe(''))
-  scenarioTest('passes', { apiOnly: true }, ({ assert }) => assert(true))
 })
 describe('before', () => {
   beforeAll(() => expect('beforeAll ' + password).toBe(''))

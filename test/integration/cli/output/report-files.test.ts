@@ -22,7 +22,10 @@ const writeScenario = (passes: boolean): string =>
 
 /** Not even root can create a file below a regular file. */
 const unwritable = write('file', '')
-const broken = write('broken.yaml', `${WEB_DEPLOYMENT_YAML}      nodeSelector: { disk: none }\n`)
+const broken = write(
+  'broken.yaml',
+  WEB_DEPLOYMENT_YAML.replace('nginx', 'Invalid//name').replace('replicas: 2', 'replicas: 1'),
+)
 const ONE_RUN = ['--seeds=1', '--faults=none']
 
 test.for([
@@ -30,7 +33,12 @@ test.for([
   ['a run that passes', runCommand, [writeScenario(true)], 2],
   ['a failed run of manifests', runCommand, [broken], 1],
   ['a failed test', testCommand, [writeScenario(false), ...ONE_RUN], 1],
-  ['a failed check', checkCommand, [broken, '--experiment=deploy', `--sarif=${unwritable}/a.sarif`], 1],
+  [
+    'a check that passes',
+    checkCommand,
+    [write('web.yaml', WEB_DEPLOYMENT_YAML), '--experiment=deploy', `--sarif=${unwritable}/a.sarif`],
+    2,
+  ],
 ] as const)('after %s, an unwritable report does not prevent the others', async ([, command, args, exitCode]) => {
   const folder = mkdtempSync(join(directory, 'case-'))
   const [junit, markdown, report] = [join(unwritable, 'a.xml'), join(folder, 'a.md'), join(folder, 'a.html')]
