@@ -147,7 +147,7 @@ export type { EtcdMemberStatus } from '#runtime/cluster-state/queries/etcd-statu
 export type { PodSchedulingAttempt } from '#runtime/cluster-state/queries/explain-scheduling'
 export type { LogEntry, LogQuery } from '#runtime/cluster-state/queries/logs'
 export type { ListedNodeView, NodeView } from '#runtime/cluster-state/queries/node-view'
-export type { ListedPodView, PodView } from '#runtime/cluster-state/queries/pod-view'
+export type { ListedPodView, PodPhase, PodStatusText, PodView } from '#runtime/cluster-state/queries/pod-view'
 export type { ProgramActorSnapshot } from '#runtime/cluster-state/queries/programs'
 export type { ReleaseView } from '#runtime/cluster-state/queries/release-view'
 export type * from '#runtime/cluster-state/queries/resource-types'

@@ -19,6 +19,7 @@ import type {
   SystemOomOccurred,
 } from './node-pressure.ts'
 import type { ApiObject, core, Pod } from './objects.ts'
+import type { PodFailureReason } from './pod-reasons.ts'
 import type { StaticPodManifestChanged } from './static-pods.ts'
 import type { VolumeMounted } from './storage.ts'
 
@@ -105,7 +106,7 @@ export interface PodWorkerInput {
  * cpu, …`.
  */
 export interface PodAdmissionRejection {
-  readonly reason: string
+  readonly reason: PodFailureReason
   readonly message: string
 }
 /** The pod changed in the API: its spec, its metadata, or status fields that other components write. */

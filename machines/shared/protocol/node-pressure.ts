@@ -1,6 +1,8 @@
 /** Messages about resource usage, eviction and graceful node shutdown. */
+
 import { defineActor } from '#actor-model/contract'
 import type { Pod } from './objects.ts'
+import type { PodFailureReason } from './pod-reasons.ts'
 
 /** Usage that was declared or that a script caused. It never includes an assumption. */
 export interface MemoryAndDiskUsage {
@@ -100,7 +102,7 @@ export interface NodePressureChanged {
 export interface KillPodRequest {
   readonly type: 'pod.kill'
   readonly uid: string
-  readonly reason: string
+  readonly reason: PodFailureReason
   readonly message: string
   /** An upper bound for the pod's own grace period. */
   readonly graceSeconds: number

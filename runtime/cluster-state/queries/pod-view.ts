@@ -9,6 +9,7 @@ import { summarizePod } from '#api/printers/pod-row'
 import { isPodActive } from '#client/controller/pod-utils'
 import type { podWorkerMachine } from '#machines/node/kubelet/pod-worker'
 import { type core, objectKey, type Pod } from '#protocol/objects'
+import type { ContainerTerminatedReason, ContainerWaitingReason, PodFailureReason } from '#protocol/pod-reasons'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { getEvaluation } from '#runtime/actor-system/handles/reads'
 import { requireUnchangedPart, type ViewOf, type ViewSource } from './checked-view.ts'
@@ -27,6 +28,36 @@ import {
 import { findProgramActor, type ProgramActorSnapshot } from './programs.ts'
 import { isReady } from './views.ts'
 import { getContainerStatuses } from './workloads.ts'
+
+/** A pod's `status.phase`. */
+export type PodPhase = 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown'
+
+/** What the STATUS column shows for one container. The last four values occur only on a real cluster. */
+type ContainerStatusText =
+  | ContainerWaitingReason
+  | ContainerTerminatedReason
+  | `${'ExitCode' | 'Signal'}:${number}`
+  | 'PreCreateHookError'
+  | 'PreStartHookError'
+  | 'RegistryUnavailable'
+  | 'SignatureValidationFailed'
+
+/**
+ * The STATUS column of `kubectl get pods`, such as `CrashLoopBackOff` or `Init:0/2`. A misspelt status does not compile.
+ * A real cluster or your own controller can write other reasons, which you can compare with `String(pod.statusText)`.
+ */
+export type PodStatusText =
+  | ''
+  | PodPhase
+  | PodFailureReason
+  | ContainerStatusText
+  | `Init:${ContainerStatusText | `${number}/${number}`}`
+  | 'SchedulingGated'
+  | 'NotReady'
+  | 'Terminating'
+  | 'NodeLost'
+  | 'Preempting'
+  | 'UnexpectedAdmissionError'
 
 /**
  * A summary of a pod, as `cluster.pod(name)` returns it. The summary describes the moment of the query, and does not
@@ -47,9 +78,9 @@ export interface PodView extends NamespacedView<Pod>, ViewWithActor<typeof podWo
   /** The image of the first container, as the pod's spec gives it. */
   readonly image: string | undefined
   /** The pod's `status.phase`, such as `Pending` or `Running`. It is undefined if the pod does not exist. */
-  readonly phase: string | undefined
+  readonly phase: PodPhase | undefined
   /** The STATUS column of `kubectl get pods`, such as `CrashLoopBackOff`. It is empty for a missing pod. */
-  readonly statusText: string
+  readonly statusText: PodStatusText
   /** Whether the pod exists and its status condition `Ready` is True. */
   readonly ready: boolean
   /** The sum of the restart counts of the pod's containers, including its init containers. */
@@ -84,7 +115,7 @@ export interface PodView extends NamespacedView<Pod>, ViewWithActor<typeof podWo
 export interface ListedPodView extends PodView {
   readonly object: Pod
   readonly image: string
-  readonly phase: string
+  readonly phase: PodPhase
 }
 
 function findContainerStatus(pod: Pod | undefined, name: string): core.ContainerStatus | undefined {
@@ -160,8 +191,8 @@ function readPod(
     nodeName: object?.spec.nodeName,
     ip: object?.status?.podIP,
     image: object?.spec.containers[0]?.image,
-    phase: object?.status?.phase,
-    statusText: object === undefined ? '' : summarizePod(object).reason,
+    phase: object?.status?.phase as PodPhase | undefined,
+    statusText: object === undefined ? '' : (summarizePod(object).reason as PodStatusText),
     ready: isReady(object),
     restarts: object === undefined ? 0 : countRestarts(object),
     get actor() {

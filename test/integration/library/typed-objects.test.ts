@@ -11,8 +11,8 @@ import {
   V1Pod,
 } from '@kubernetes/client-node'
 import type { ConfigMap } from 'kubernetes-types/core/v1.js'
-import { expect, test } from 'vitest'
-import { createCluster, defineController } from '#runtime/public-api/index'
+import { expect, expectTypeOf, test } from 'vitest'
+import { createCluster, defineController, type ListedPodView, type PodStatusText } from '#runtime/public-api/index'
 
 const booted = createCluster({ nodes: 1 })
 const labels = { app: 'web' }
@@ -166,4 +166,17 @@ test("a controller's update and patch convert typed objects as apply does", () =
   const cluster = createCluster({ nodes: 0, objects: [named('patched'), named('updated')], controllers: [editor] })
   cluster.run('10s')
   expect(cluster.get('limits').map(({ spec }) => spec?.limits[0]?.default)).toEqual([{ cpu: '3' }, { cpu: '2' }])
+})
+
+test('a misspelled phase or status of a pod does not compile', () => {
+  const { phase, statusText } = booted.pod('missing')
+  // @ts-expect-error Misspelled status.
+  expect(statusText !== 'CrashLoopBackoff').toBe(true)
+  // @ts-expect-error The same for an init container.
+  expect(statusText !== 'Init:CrashLoopBackoff').toBe(true)
+  // @ts-expect-error A status is no phase.
+  expect(phase !== 'Completed').toBe(true)
+  expect(['', 'ErrImagePull'].includes(statusText)).toBe(true)
+  expectTypeOf<'Init:0/2' | 'Init:CrashLoopBackOff' | 'Init:ExitCode:1' | 'OutOfcpu'>().toExtend<PodStatusText>()
+  expectTypeOf<'Runing'>().not.toExtend<ListedPodView['phase']>()
 })

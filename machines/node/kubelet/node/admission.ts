@@ -198,7 +198,7 @@ function checkPredicates(pod: Pod, used: PodResourceUsage, node: Node): PodAdmis
     ? predicateFailure('TaintToleration', "node(s) had taints that the pod didn't tolerate")
     : undefined
 }
-const predicateFailure = (name: string, text: string): PodAdmissionRejection => ({
+const predicateFailure = (name: PodAdmissionRejection['reason'], text: string): PodAdmissionRejection => ({
   reason: name,
   message: `Predicate ${name} failed: ${text}`,
 })

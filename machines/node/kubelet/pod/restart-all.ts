@@ -2,9 +2,11 @@
  * The `RestartAllContainers` action. One sync kills the pod's containers. The next one removes them, so that the pod
  * starts over from its first init container, with the same sandbox and volumes.
  */
+
 import { couldAllContainersRestart, findRestartAction } from '#api/meta/restart-policy'
 import type { PodRuntimeState } from '#protocol/kubelet'
 import { type core, isTerminating, type Pod } from '#protocol/objects'
+import type { ContainerWaitingReason } from '#protocol/pod-reasons'
 import { findLatestContainer, getEphemeralContainers, getInitAndRegularContainers } from './runtime-state.ts'
 
 export const RESTARTING_ALL_CONDITION = 'AllContainersRestarting'
@@ -29,7 +31,7 @@ export const generateRestartingAllCondition = (isRestarting: boolean): core.PodC
 })
 
 const REMOVED = {
-  reason: 'RestartingAllContainers',
+  reason: 'RestartingAllContainers' satisfies ContainerWaitingReason,
   message: 'The container is removed because RestartAllContainers in place',
 }
 

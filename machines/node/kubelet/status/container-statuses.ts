@@ -11,12 +11,13 @@ import { formatRfc3339 } from '#base/time/time'
 import type { ContainerResources, ContainerStatus } from '#protocol/cri'
 import type { PodRuntimeState, ProbeKind, ProbeResult } from '#protocol/kubelet'
 import { type core, isTerminating, type Pod } from '#protocol/objects'
+import type { ContainerTerminatedReason, ContainerWaitingReason } from '#protocol/pod-reasons'
 import { wasRemovedForRestart } from '../pod/restart-all.ts'
 import { getEphemeralContainers, isSidecar, shouldContainerBeRestarted } from '../pod/runtime-state.ts'
 
 /** Why a container could not be started at the last attempt: `CrashLoopBackOff`, `back-off 10s restarting …`. */
 export interface ContainerStartError {
-  readonly reason: string
+  readonly reason: ContainerWaitingReason
   readonly message: string
 }
 /** The last start error of each container, keyed by name (pkg/kubelet/reason_cache.go). */
@@ -114,7 +115,8 @@ function buildMissingStatus(
   old: core.ContainerStatus | undefined,
 ): core.ContainerStatus {
   if (old?.state?.terminated !== undefined) return old
-  const reason = (pod.spec.initContainers ?? []).length > 0 ? 'PodInitializing' : 'ContainerCreating'
+  const reason: ContainerWaitingReason =
+    (pod.spec.initContainers ?? []).length > 0 ? 'PodInitializing' : 'ContainerCreating'
   const lost = old?.state?.running !== undefined
   return {
     ...buildDefaultStatus(container),
@@ -125,7 +127,7 @@ function buildMissingStatus(
 }
 const STATUS_UNKNOWN_STATE: core.ContainerStateTerminated = {
   exitCode: 137,
-  reason: 'ContainerStatusUnknown',
+  reason: 'ContainerStatusUnknown' satisfies ContainerTerminatedReason,
   message: 'The container could not be located when the pod was deleted.  The container used to be Running',
 }
 

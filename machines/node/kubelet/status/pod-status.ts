@@ -5,6 +5,7 @@ import { couldAllContainersRestart } from '#api/meta/restart-policy'
 import { formatRfc3339 } from '#base/time/time'
 import type { KillPodRequest } from '#protocol/node-pressure'
 import type { core, Pod } from '#protocol/objects'
+import type { ContainerTerminatedReason } from '#protocol/pod-reasons'
 import { generateRestartingAllCondition, shouldAllContainersRestart } from '../pod/restart-all.ts'
 import { checkPodSandboxChanged, hasAnyRegularContainerCreated, selectActiveContainers } from '../pod/runtime-state.ts'
 import {
@@ -234,7 +235,7 @@ const withUnknownTermination = (status: core.ContainerStatus): core.ContainerSta
             exitCode: 137,
             finishedAt: NULL_TIME,
             message: 'The container could not be located when the pod was terminated',
-            reason: 'ContainerStatusUnknown',
+            reason: 'ContainerStatusUnknown' satisfies ContainerTerminatedReason,
             startedAt: NULL_TIME,
           },
         },

@@ -1,4 +1,5 @@
 /** CRI requests and types for the container lifecycle. */
+import type { ContainerTerminatedReason } from '../pod-reasons.ts'
 import type { PodSandboxMetadata } from './sandboxes.ts'
 
 /** Identifies a container within its pod. `attempt` is the restart count, starting at 0. */
@@ -185,8 +186,8 @@ export interface ContainerStatus {
   readonly startedAt: number
   readonly finishedAt: number
   readonly exitCode: number
-  /** The exit reason, such as `Completed`, `Error`, `OOMKilled` or `StartError`. */
-  readonly reason: string
+  /** Empty until the container has exited. */
+  readonly reason: ContainerTerminatedReason | ''
   /** The start error, or an empty string. */
   readonly message: string
   /** The fully qualified image name. */

@@ -337,4 +337,5 @@ export const podWorkerActions = {
   'remove containers and sandboxes': effect(removePodFromRuntime),
 }
 
-const toPostStartHookError = (message: string | undefined) => ({ reason: 'PostStartHookError', message: message ?? '' })
+const toPostStartHookError = (message: string | undefined) =>
+  ({ reason: 'PostStartHookError', message: message ?? '' }) as const
