@@ -1,7 +1,9 @@
 /** Run-time checks of user-supplied functions, which may come from plain JavaScript. */
+
 import { formatException, isAssertionError } from '#actor-model/base/assertion'
 import { UsageError } from '#actor-model/options/usage-error'
 import { withCheck } from '#runtime/actor-system/handles/current-check'
+import { UnsentRequestError } from './precondition.ts'
 
 export const PASSES_ADVICE = 'If it is a block of assertions, wrap it in passes(…).'
 
@@ -83,6 +85,7 @@ export class NoDataError extends Error {
 /** Explains why the last attempt of a wait was not true, unless the condition has simply returned false. */
 export function describeLastAttempt(attempt: Attempt): string[] {
   if (attempt.error instanceof NoDataError) return [`The last attempt had no data: ${attempt.error.message}`]
+  if (attempt.error instanceof UnsentRequestError) return [`The last attempt sent no request: ${attempt.error.reason}`]
   if ('error' in attempt) return [`The last attempt threw: ${formatException(attempt.error)}`]
   if (attempt.value !== undefined) return []
   return [`The condition returned undefined, but it must return true. ${PASSES_ADVICE}`]

@@ -308,12 +308,14 @@ export class Cluster {
 
   /**
    * Sends one request, and advances simulated time until the request ends. A failed request does not throw. Its result
-   * has a `failure`, which says where and why it failed.
+   * has a `failure`, which says where and why it failed. A test is inconclusive if the host is a name in the cluster that
+   * never exists.
    *
    * If a random fault keeps the request from reaching any server, the request is sent again, unless you set `timeout`
    * or `within`. See docs/reference/faults.md#time-limits.
    *
-   * @throws {UsageError} When the URL or an option is invalid, or the sender in `from` is not running.
+   * @throws {UsageError} When the URL or an option is invalid, or the sender in `from` is not running. In the
+   *   condition of `eventually`, `runUntil` or a model's state, such a sender only makes the wait continue.
    * @throws {WaitTimeoutError} When the request has not ended within the timeout `within`, because its sender has
    *   stopped running.
    * @example
@@ -456,7 +458,7 @@ export class Cluster {
   /**
    * Returns whether `get`, with the same arguments, finds an object. Use it to check that something is absent. Other
    * queries make a test inconclusive if their name or label selector never matches, but `exists` does so only if the
-   * namespace never exists.
+   * namespace never exists, or if a wait uses a name or label selector that looks like a misspelling of one that matched.
    *
    * @throws {UsageError} As `get` does.
    * @example

@@ -37,11 +37,11 @@ import { OUTSIDE_CLIENT_HOST } from '#protocol/packet'
 import { APPLICATION_LOAD_BALANCER_IP, ROUTER_ADDRESS } from '#protocol/router'
 import { containerActor } from '#protocol/workload'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
+import { isEvaluatingCondition, withoutReportingReads } from '#runtime/actor-system/handles/reads'
 import { parseObjectOrNodeName } from '#runtime/cluster-state/names/node-name'
 import { formatObjectName, type NamespaceOptions, type ObjectReference } from '#runtime/cluster-state/names/object-name'
 import type { ListOptions } from '#runtime/cluster-state/names/selection'
-import { PreconditionError } from '#runtime/cluster-state/precondition'
+import { UnsentRequestError } from '#runtime/cluster-state/precondition'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
 import { describeNearestRecord } from '#runtime/cluster-state/queries/nearest-record'
 import { createLister, type ObjectReader, type ReadableCluster } from '#runtime/cluster-state/queries/object-reader'
@@ -50,9 +50,12 @@ import { listHostsWithNetwork, listTrafficSources } from '#runtime/cluster-state
 import { getControlPlaneEndpoint } from '#runtime/cluster-state/topology/topology'
 import { OUTSIDE_SOURCE } from '#runtime/cluster-state/topology/traffic-nodes'
 import { noteAwaitedAddresses } from '../waits/awaited-addresses.ts'
+import type { TrackedQueries } from '../waits/tracked-queries.ts'
+import type { ObservedControlPlane } from '../waits/waiting.ts'
 
 /** The part of a `Cluster` that traffic needs. */
 export interface TrafficCluster extends ReadableCluster {
+  readonly queries: Pick<TrackedQueries<ObservedControlPlane>, 'find' | 'reportRequestedHost'>
   get(resource: string, options: ListOptions): readonly ApiObject[]
 }
 type Destination = Pick<ParsedUrl, 'host' | 'port'>
@@ -99,7 +102,7 @@ export function resolveTrafficSource(
   const inside = { clientHost: getAddressHost(ROUTER_ADDRESS), resolver }
   if (from === undefined) {
     if (listHostsWithNetwork(cluster.system).length === 0)
-      throw new PreconditionError('no node can send the request, because each one is powered off, booting or fake')
+      throw new UnsentRequestError('no node can send the request, because each one is powered off, booting or fake')
     const wrongHostHint =
       adviseOnRuleWithoutHost(cluster.reader, url) ?? describeNearestRecord(cluster.reader, url.host, namespace)
     return { ...inside, nodeRole: 'client', sources: listTrafficSources(cluster, 'client'), wrongHostHint }
@@ -115,10 +118,15 @@ export function resolveTrafficSource(
     listObjects(cluster, resource.name, resource.namespaced ? senderNamespace : undefined),
     name,
   )
-  if (object === undefined)
-    throw new PreconditionError(
-      `cannot send requests from ${senderName}: not found; check the name and the namespace option`,
-    )
+  const refuse = (reason: string, advice?: string): UnsentRequestError => {
+    // A wait now depends on the sender. Its timeout thus says what blocks the sender, or suggests a similar name.
+    if (isEvaluatingCondition()) cluster.queries.find(resource, name, senderNamespace)
+    return new UnsentRequestError(`cannot send requests from ${senderName}: ${reason}`, advice)
+  }
+  if (object === undefined) throw refuse('not found; check the name and the namespace option')
+  // Outside a condition, such a request fails at the hop `client`. In one, that failure would pass for a blocked request.
+  const isNodeOff = object.kind === 'Node' && cluster.system.hosts.includes(name) && !cluster.system.isUp(name)
+  if (isNodeOff && isEvaluatingCondition()) throw refuse('the node is powered off')
   if (object.kind === 'Node')
     return { ...inside, sources: [{ ip: getNodeIp(object as Node) ?? '', firstHop: nodeNetworkActor.at(name) }] }
   const workload = {
@@ -134,9 +142,7 @@ export function resolveTrafficSource(
     const wrongHostHint = describeNearestRecord(cluster.reader, url.host, senderNamespace)
     return { ...inside, resolver, sources: [source], sender, workload, wrongHostHint }
   }
-  throw new PreconditionError(
-    `cannot send requests from ${senderName}: no container is running; call waitForReady first`,
-  )
+  throw refuse('no container is running', 'call waitForReady first')
 }
 
 /**
@@ -262,8 +268,9 @@ function resolveOutsideDestination(cluster: TrafficCluster, url: ParsedUrl, name
   const [address] = service.status?.loadBalancer?.ingress ?? []
   if (address !== undefined) return { ...common, destination: { host: address.ip ?? address.hostname ?? '', port } }
   if (service.spec.type === 'LoadBalancer' && cluster.system.hosts.includes(getAddressHost(CLOUD_API_ADDRESS)))
-    throw new PreconditionError(
-      `the load balancer of Service ${service.metadata.name} is pending; advance time until it has an address, or check the Service's Events`,
+    throw new UnsentRequestError(
+      `the load balancer of Service ${service.metadata.name} is pending`,
+      "advance time until it has an address, or check the Service's Events",
     )
   noteAwaitedAddresses(cluster.system, [service])
   const nodePort = service.spec.ports?.find((entry) => entry.port === port)?.nodePort

@@ -31,7 +31,7 @@ import {
   trafficActor,
 } from '#machines/container/network/traffic'
 import type { RequestResult } from '#machines/container/network/types'
-import { type PacketPayload, toHttpHeaders } from '#protocol/packet'
+import { OUTSIDE_CLIENT_HOST, type PacketPayload, toHttpHeaders } from '#protocol/packet'
 import { type ActorSystem } from '#runtime/actor-system/actor-system'
 import { createSystemResolver, reportOtherRead } from '#runtime/actor-system/handles/reads'
 import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
@@ -138,6 +138,7 @@ export function startTraffic<Operation extends TrafficOperation>(
     wrongHostHint,
     ...source
   } = resolveTrafficSource(cluster, target, options, namespace)
+  if (clientHost !== OUTSIDE_CLIENT_HOST) cluster.queries.reportRequestedHost(target.host, resolver)
   const input: TrafficInput = {
     ...source,
     ...(measurement ? { measurement } : workload && { workload }),

@@ -18,7 +18,7 @@ import {
   isBlockFailure,
   NoDataError,
 } from '#runtime/cluster-state/condition'
-import { PreconditionError } from '#runtime/cluster-state/precondition'
+import { PreconditionError, UnsentRequestError } from '#runtime/cluster-state/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#runtime/cluster-state/queries/assumptions'
 import type { ReadableCluster } from '#runtime/cluster-state/queries/object-reader'
 import { type ConditionReads, ReadLog } from '#runtime/cluster-state/queries/read-log'
@@ -170,7 +170,7 @@ function attemptCondition<C extends WaitTarget>(cluster: C, condition: (cluster:
   try {
     return { value: evaluateClusterPredicate(condition, cluster, 'runUntil') }
   } catch (error) {
-    const isNotTrueYet = isBlockFailure(error) || error instanceof NoDataError
+    const isNotTrueYet = isBlockFailure(error) || error instanceof NoDataError || error instanceof UnsentRequestError
     // An actor or an observer can throw while the block waits for a response.
     if (!isNotTrueYet || error === cluster.clock.lastError) throw error
     return { value: false, error }

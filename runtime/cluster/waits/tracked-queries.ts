@@ -7,6 +7,7 @@
 import type { Observable } from 'rxjs'
 import type { ResourceInfo } from '#api/schema/schema'
 import { EMPTY_MVCC_STORE, isNewerStore } from '#machines/control-plane/etcd/mvcc/store'
+import type { ResolverConfig } from '#protocol/network'
 import type { ApiObject, Event } from '#protocol/objects'
 import { createSystemObservable, runSubscriber } from '#runtime/actor-system/drivers/rxjs-scheduler'
 import { isEvaluatingCondition } from '#runtime/actor-system/handles/reads'
@@ -34,6 +35,10 @@ export interface QueryListener<Cluster> extends FaultNameListener {
   onLabelQuery(resource: ResourceInfo, selection: Selection, hasMatched: boolean): void
   /** Follows the `onQuery` of an empty list whose field selector names an object, such as a node. */
   onSelectedName(resource: ResourceInfo, name: string): void
+  /** Follows the `onQuery` of an `exists` that has found nothing. */
+  onAbsence(query: ObjectQuery): void
+  /** The test sends requests to `host` from inside the cluster. `resolver` is that of their sender. */
+  onRequestedHost(host: string, resolver: ResolverConfig): void
   onFork(fork: Cluster): void
   /** Returns the function that `runUntil` evaluates in place of `evaluate`, and the log of what that reads. */
   onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, ReadLog]
@@ -105,6 +110,10 @@ export class TrackedQueries<Cluster extends ObservedControlPlane> {
     return this.listSelected(this.resolveForRead(resource), query)
   }
 
+  reportRequestedHost(host: string, resolver: ResolverConfig): void {
+    this.listener?.onRequestedHost(host, resolver)
+  }
+
   /** @param args The arguments of `cluster.exists`. Its name or label selector need never match, but its namespace must. */
   exists(args: readonly unknown[]): boolean {
     const { reader, system } = this.cluster
@@ -113,11 +122,15 @@ export class TrackedQueries<Cluster extends ObservedControlPlane> {
     this.listener?.onQuery(resource, namespace, name, 'exempt')
     if (name === undefined) {
       const items = filterBySelector(reader.list(resource, namespace), selector)
-      if (items.length === 0) this.reportSelectedNames(query)
+      if (items.length === 0) {
+        this.reportSelectedNames(query)
+        this.listener?.onAbsence(query)
+      }
       reportList(system, resource, query, items, true)
       return items.length > 0
     }
     const object = reader.find(resource, name, namespace)
+    if (object === undefined) this.listener?.onAbsence(query)
     if (object === undefined && namespace !== 'default') this.listener?.onQuery(resource, namespace)
     const isKindAndName = args.length === 2 && args[1] === name
     if (object === undefined && isKindAndName && mayMeanNamespace(reader, args[0], { resource, namespace, name }))

@@ -153,7 +153,8 @@ const createActScenario = (hasHelm: boolean): string =>
         assert.equal(exitCode, 0)
         waitForReady({ stableFor: '2s' })`,
       'cluster.helm(': hasHelm ? "LINE; assert(cluster.pod('shop').ready)" : '',
-      'cluster.request(': "assert.equal(LINE.status, 200); assert(cluster.request('http://web:81/').failure)",
+      'cluster.request(':
+        "assert.equal(LINE.status, 200); assert.equal(cluster.request('http://web:81/').failure?.hop, 'service')",
       'cluster.logs(': "assert(LINE.trimEnd().split('\\n').length <= 10)",
       'cluster.load(': "LINE; run('1m'); assert.equal(kubectl('top pods -l app=web').match(/ 30[01]m /g)?.length, 3)",
     })}`,

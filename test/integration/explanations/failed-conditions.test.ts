@@ -266,7 +266,7 @@ test.each([
 })
 
 test('a failed request is no traffic whose counters were never read', () => {
-  const result = run(({ cluster, assert }) => assert.ok(cluster.request('http://absent').failure))
+  const result = run(({ cluster, assert }) => assert.ok(cluster.request('http://kubernetes:81').failure))
   expect(formatDiagnostics(result)).toBe('')
 })
 

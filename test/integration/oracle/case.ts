@@ -24,6 +24,8 @@ const CALLS = {
   blockingWait: "c.kubectl('wait --for=condition=Available deployment/web').includes('condition met')",
   get: "c.kubectl('get deployment web -o jsonpath={.status.availableReplicas}') === '1'",
   request: "c.request('http://web').status === 200",
+  requestFromWeb: "c.request('http://web', { from: 'deployment/web' }).status === 200",
+  misspelledRequest: "c.request('http://wbe').status === 200",
 }
 
 export const TRAFFIC = { url: 'http://web', options: { perSecond: 2 } }

@@ -11,6 +11,7 @@ import { createTempDirectory } from '#test/support/cli'
 import { IS_SOAK } from '#test/support/soak'
 import {
   type Condition,
+  createConfigMap,
   createDeployment,
   createService,
   formatScenarioModule,
@@ -156,6 +157,28 @@ test.each<[VoidRule, OracleCase['script']]>([
   const { expected, actual } = compareRunScenario(testCase, playCase(testCase, scenario).reported)
   expect([expected.outcomes, actual]).toEqual([[{ status: 'inconclusive' }], { status: 'inconclusive' }])
   expect(expected.rules).toContain(rule)
+})
+
+const toAbsence = (name: string): Condition => ({ ...toCondition({ type: 'exists', name }), isNegated: true })
+const WRONG_HOST_FAILS = { ...toCondition({ type: 'call', call: 'misspelledRequest' }), isNegated: true }
+
+test.each([
+  ['eventually', 'a misspelled name', 'inconclusive', toAbsence('falg')],
+  ['runUntil', 'a misspelled name', 'inconclusive', toAbsence('falg')],
+  ['always', 'a misspelled name', 'passed', toAbsence('falg')],
+  ['eventually', 'an unrelated name', 'passed', toAbsence('lock')],
+  ['eventually', 'a misspelled host', 'inconclusive', WRONG_HOST_FAILS],
+  ['eventually', 'a starting sender', 'passed', toCondition({ type: 'call', call: 'requestFromWeb' })],
+] as const)('%s with %s is %s', async (type, subject, status, condition) => {
+  const manifests = [createConfigMap('flag', '1'), createService(), createDeployment(1)]
+  const script: OracleCase['script'] = [
+    ...manifests.map((manifest) => ({ type: 'apply', manifest, isCaught: false }) as const),
+    { type, condition, throwsIfFalse: false, within: 20_000 },
+  ]
+  const testCase = { seed: 1, nodes: 1, seeds: 1, stableFor: 2_000, schedule: [], script }
+  const scenario = await loadCase(directory, `${type}-${subject.replaceAll(' ', '-')}`, testCase)
+  const { expected, actual } = compareRunScenario(testCase, playCase(testCase, scenario).reported)
+  expect([expected.outcomes, actual]).toEqual([[{ status }], { status }])
 })
 
 const usesEveryTheme = indexes.length >= 2 * THEME_COUNT && indexes.some((index) => index % CYCLE_LENGTH === 0)

@@ -15,7 +15,7 @@ import type { State } from './state.ts'
 
 /** A state is repeated at each multiple of this, so conditions on time must change only then. */
 const TICK_MS = 100
-const RECORDED_KINDS = ['ConfigMap', 'Deployment', 'Namespace', 'Node', 'Pod']
+const RECORDED_KINDS = ['ConfigMap', 'Deployment', 'Namespace', 'Node', 'Pod', 'Service']
 const STORAGE_PROCESSES = ['etcd/cp-1', 'kube-apiserver/cp-1']
 const MANAGER = 'kube-controller-manager/cp-1'
 const NODE_CONTROLLER = 'node-lifecycle-controller/cp-1'

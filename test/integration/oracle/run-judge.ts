@@ -11,6 +11,7 @@ import {
   countAvailableReplicas,
   evaluate,
   getObjectKey,
+  getRequiredKey,
   hasStrandedPod,
   isNodeReady,
   lacksData,
@@ -138,6 +139,8 @@ const hasUnmarkedNode = (state: State): boolean => state.silentNodes.some((node)
 const readsObjects = ({ query }: Condition): boolean => !['power', 'time', 'call', 'recent'].includes(query.type)
 const takesTime = ({ query }: Condition): boolean => query.type === 'call'
 const waits = ({ query }: Condition): boolean => query.type === 'call' && query.call === 'blockingWait'
+/** Swapped letters are the only misspelling that a case passes to `exists`. */
+const hasSameLetters = (a: string, b: string): boolean => String([...a].sort()) === String([...b].sort())
 const getStartMs = ({ start }: Fault): number => Number(start)
 
 export class RunJudge {
@@ -658,10 +661,13 @@ export class RunJudge {
     for (const step of this.testCase.script) {
       if (!('condition' in step)) continue
       const { query } = step.condition
-      const key = query.type === 'pods' ? `Namespace/${query.namespace}` : getObjectKey(query)
+      const key = getRequiredKey(query)
       if (key === undefined) continue
       const hasMatched = states.some(({ objects }) => objects.has(key))
-      if (query.type !== 'exists') names.set(key, hasMatched)
+      const isWait = step.type === 'eventually' || step.type === 'runUntil'
+      const hasLookalike = (): boolean =>
+        states.some(({ objects }) => objects.keys().some((other) => hasSameLetters(key, other)))
+      if (query.type !== 'exists' || (isWait && hasLookalike())) names.set(key, hasMatched)
       else if (!hasMatched) this.notes.push('exists is exempt')
     }
     return names

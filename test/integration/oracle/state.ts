@@ -50,6 +50,14 @@ export function getObjectKey(query: Query): string | undefined {
   }
 }
 
+/** Returns the key of the object that must exist at some time for a query to check something. */
+export function getRequiredKey(query: Query): string | undefined {
+  if (query.type === 'pods') return `Namespace/${query.namespace}`
+  if (query.type !== 'call') return getObjectKey(query)
+  if (query.call === 'misspelledRequest') return 'Service/default/wbe'
+  return query.call.startsWith('request') ? 'Service/default/web' : undefined
+}
+
 export const isNodeReady = ({ objects }: State, name: string): boolean =>
   ((objects.get(`Node/${name}`) as Node | undefined)?.status?.conditions ?? []).some(
     ({ type, status }) => type === 'Ready' && status === 'True',
@@ -121,7 +129,7 @@ function evaluateQuery(query: Query, object: ApiObject | undefined, state: State
     case 'actor':
       return state.actorState === query.state
     case 'call':
-      return countAvailableReplicas(state) > 0
+      return query.call !== 'misspelledRequest' && countAvailableReplicas(state) > 0
     case 'recent':
       return state.lastFailureMs <= state.atMs - query.periodMs
   }

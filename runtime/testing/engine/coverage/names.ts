@@ -7,7 +7,7 @@
  * names with all objects that have ever existed, and `checkDeclarations` checks that the test's faults, webhooks, stubs
  * and image profiles were used. `mergeNames` combines the results of all paths of a model.
  *
- * A problem has `mayBeUnreached` if its name shows no sign of a typo, so that a longer run might have used it. Such a
+ * A problem has `mayBeUnreached` if a longer run might have used its name, as one without a sign of a typo. Such a
  * problem is not reported beside a failure. A fork is a copy of the cluster that the test has made.
  */
 
@@ -22,11 +22,13 @@ import type { MvccStore } from '#machines/control-plane/etcd/mvcc/store'
 import { getStoreGeneration } from '#machines/control-plane/etcd/mvcc/store'
 import { toEtcdKey } from '#machines/control-plane/kube-apiserver/storage/etcd-keys'
 import type { ApiRequest } from '#protocol/api'
+import type { ResolverConfig } from '#protocol/network'
 import { type ApiObject, type Secret, toNamespacedKey } from '#protocol/objects'
 import { USED_STUB_TOPIC } from '#runtime/actor-system/engines/xstate/stub'
 import { Emitter } from '#runtime/actor-system/observation/observers'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { QueryListener } from '#runtime/cluster/waits/tracked-queries'
+import type { ObjectQuery } from '#runtime/cluster-state/names/query-arguments'
 import type { Selection } from '#runtime/cluster-state/names/selection'
 import {
   createObjectHistory,
@@ -40,6 +42,14 @@ import { describeFault, type Fault, getAnyTrigger, getFaultBehaviour } from '#ru
 import { type FaultState, listScheduledFaults, type ScheduledFault } from '#runtime/faults/schedule'
 import type { RequirementProblem, WarningAdvice, WarningInput } from '../verdict.ts'
 import {
+  type DnsHistory,
+  describeUnknownHost,
+  hasHostExisted,
+  type RequestedHost,
+  readDnsHistory,
+  toRequestedHost,
+} from './hosts.ts'
+import {
   explainUnstartedProgram,
   findImageUse,
   hasSimilarImage,
@@ -49,6 +59,7 @@ import {
   suggestImage,
   TEMPLATE_RESOURCES,
 } from './image-uses.ts'
+import { resemblesName, respellSelector } from './lookalikes.ts'
 import type { NamespaceHistory } from './namespaces.ts'
 import { formatId, type NamedObject, Reads } from './reads.ts'
 import {
@@ -57,6 +68,7 @@ import {
   listStoredLabels,
   type StoredLabels,
   toSelectorQuery,
+  toUnmatchedSelector,
   type UnmatchedSelector,
 } from './selectors.ts'
 
@@ -78,6 +90,11 @@ export interface RunNames {
   readonly objectKeys: readonly string[]
   readonly unmatchedSelectors: readonly UnmatchedSelector[]
   readonly storedLabels: readonly StoredLabels[]
+  /** The objects and label selectors for which `exists` has returned false in a wait. */
+  readonly absentObjects: readonly NamedObject[]
+  readonly absentSelectors: readonly UnmatchedSelector[]
+  readonly hosts: readonly RequestedHost[]
+  readonly dns: DnsHistory
 }
 
 /** A `runUntil` that was true at once, or an `always` that the script has stopped. */
@@ -113,6 +130,10 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
   private readonly lastQueries = new Map<string, NamedObject & { readonly id: string }>()
   /** The label selectors that never matched, by ID. The value becomes `undefined` once a query finds an object. */
   private readonly selectors = new Map<string, { resource: ResourceInfo; selection: Selection } | undefined>()
+  /** The calls of `exists` that have returned false in a wait, by the ID of their object or label selector. */
+  private readonly absences = new Map<string, ObjectQuery>()
+  /** The hosts of the test's requests, by host and search domains. The value is `undefined` if a host needs no record. */
+  private readonly hosts = new Map<string, RequestedHost | undefined>()
   /** For each scripted fault or repair, why its target was not found, or `undefined` if it was found. */
   private readonly faultTargetProblems = new Map<string, string | undefined>()
   /** The etcd store before each compaction, kept so that every past version of every object can be looked up. */
@@ -222,14 +243,35 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
     if (!this.objects.has(id)) this.objects.set(id, { resource, namespace: undefined, name })
   }
 
+  /**
+   * Notes that `exists` has found nothing, if a wait has called it. An `always` or an assertion is exempt, because its
+   * purpose may be that something like an existing object never appears.
+   */
+  onAbsence(query: ObjectQuery): void {
+    const isInWait = this.reads?.kind === 'eventually' || this.reads?.kind === 'wait'
+    // The mirror of a real cluster lacks an object that was deleted before the test first read its resource.
+    if (!isInWait || this.cluster.real !== undefined) return
+    const { resource, namespace, name, selector } = query
+    const { absences } = this.outermost
+    if (name !== undefined) absences.set(this.formatIdCached(resource, namespace, name), query)
+    else if (selector?.labelSelector) absences.set(formatSelectorId(resource, query), query)
+  }
+
+  onRequestedHost(host: string, resolver: ResolverConfig): void {
+    const { hosts } = this.outermost
+    const key = `${host} ${resolver.searches}`
+    if (!hosts.has(key)) hosts.set(key, toRequestedHost(host, resolver, this.cluster.options.externalHosts))
+  }
+
   /** Notes a fault of the script for `checkFaults`. `problem` says why its target, such as a node, was not found. */
   onFaultNames(fault: Fault, problem: string | undefined): void {
     if (this.outer !== undefined) return this.outer.onFaultNames(fault, problem)
     this.recordFaultTarget(describeFault(fault), problem)
   }
 
-  /** Checks that each object and label that the test has asked for has existed at some time of the run. */
+  /** Checks that each object, label and host that the test has asked for has existed at some time of the run. */
   checkQueries(): CoverageCheck[] {
+    const hosts = this.listRequestedHosts()
     return [
       ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
       ...[...this.selectors].map(([id, unmatched]) => {
@@ -237,6 +279,12 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
         const { resource, selection } = unmatched
         return checkSelectorMatched(resource, selection, this.listVersions(resource))
       }),
+      ...[...this.absences.values()].flatMap(({ resource, name, ...selection }) => {
+        if (name === undefined) return checkAbsentSelector(resource, selection, this.listVersions(resource))
+        const named = { resource, namespace: selection.namespace, name }
+        return checkAbsentObject(named, this.listIds(named))
+      }),
+      ...(hosts.length === 0 ? [] : checkHosts(hosts, this.readDnsHistory())),
     ]
   }
 
@@ -263,17 +311,22 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
     for (const { keys } of this.stores) for (const key of keys.keys()) objectKeys.add(key)
     const unmatchedSelectors = [...this.selectors.values()]
       .filter((unmatched) => unmatched !== undefined)
-      .map(({ resource, selection: { namespace, selector } }) => ({
-        resource,
-        namespace,
-        labelSelector: selector?.labelSelector ?? '',
-      }))
+      .map(({ resource, selection }) => toUnmatchedSelector(resource, selection))
+    const absences = [...this.absences.values()]
     return {
       checks: [...this.checkQueries(), ...this.checkDeclarations()],
       missingObjects: [...this.objects.values()].filter((missing) => missing !== undefined),
       objectKeys: [...objectKeys],
       unmatchedSelectors,
       storedLabels: listStoredLabels(this.stores),
+      absentObjects: absences.flatMap(({ resource, namespace, name }) =>
+        name === undefined ? [] : { resource, namespace, name },
+      ),
+      absentSelectors: absences.flatMap((query) =>
+        query.name === undefined ? toUnmatchedSelector(query.resource, query) : [],
+      ),
+      hosts: this.listRequestedHosts(),
+      dns: this.readDnsHistory(),
     }
   }
 
@@ -359,12 +412,24 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
 
   /** Checks a queried object. If no query has found it, it may still have existed at another time of the run. */
   private checkObject(id: string, missing: NamedObject | undefined): CoverageCheck {
-    if (missing === undefined) return createNameCheck(id)
-    const { resource, namespace } = missing
-    const ids = this.listVersions(resource).map(({ metadata }) =>
+    return missing === undefined ? createNameCheck(id) : checkObjectExisted(id, this.listIds(missing))
+  }
+
+  /** Lists the IDs of all objects that have existed of an object's resource. They have a namespace if the object has. */
+  private listIds({ resource, namespace }: NamedObject): string[] {
+    return this.listVersions(resource).map(({ metadata }) =>
       formatId({ resource, name: metadata.name, namespace: namespace && metadata.namespace }),
     )
-    return checkObjectExisted(id, ids)
+  }
+
+  private listRequestedHosts(): RequestedHost[] {
+    return [...this.hosts.values()].filter((each) => each !== undefined)
+  }
+
+  private readDnsHistory(): DnsHistory {
+    // The requests on a real cluster are not tracked, and its API need not serve the resources of the records.
+    if (this.cluster.real !== undefined) return { records: [], namespaces: [] }
+    return readDnsHistory((resource) => this.listVersions(this.resolveResource(resource)))
   }
 
   /** Checks that the target of each of the script's faults has existed, and that each such fault has fired. */
@@ -512,6 +577,11 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
     })
   }
 
+  /** The tracker of the whole test, which judges the names that its matchers have used. */
+  private get outermost(): NameTracker {
+    return this.outer instanceof NameTracker ? this.outer.outermost : this
+  }
+
   private get stores(): MvccStore[] {
     return [...this.earlierStores, ...this.clusters.flatMap(({ reader }) => reader.store ?? [])]
   }
@@ -525,29 +595,99 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
   }
 }
 
-/** Combines the names used by the paths of a model. A name or a label selector is valid if it matches in any path. */
+/** Combines the names used by the paths of a model. A name, label selector or host is valid if it matches in any path. */
 export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
   const keys = [...new Set(runs.flatMap(({ objectKeys }) => objectKeys))]
   const missing = new Map(runs.flatMap(({ missingObjects }) => missingObjects).map((each) => [formatId(each), each]))
-  const objects = [...missing].map(([id, { resource, namespace }]) => {
+  const listIds = ({ resource, namespace }: NamedObject): string[] => {
     const prefix = toEtcdKey(resource, '')
     const toId = (key: string): string => {
       const [name = '', scope] = key.slice(prefix.length).split('/').reverse()
       return formatId({ resource, name, namespace: namespace && scope })
     }
-    return checkObjectExisted(id, keys.filter((key) => key.startsWith(prefix)).map(toId))
-  })
+    return keys.filter((key) => key.startsWith(prefix)).map(toId)
+  }
+  const objects = [...missing].map(([id, named]) => checkObjectExisted(id, listIds(named)))
+  const absentObjects = uniqueBy(
+    runs.flatMap((run) => run.absentObjects),
+    formatId,
+  ).flatMap((named) => checkAbsentObject(named, listIds(named)))
   const storedLabels = runs.flatMap((run) => run.storedLabels)
-  const unmatched = uniqueBy(
-    runs.flatMap(({ unmatchedSelectors }) => unmatchedSelectors),
-    ({ resource, namespace, labelSelector }) => `${resource.name}/${namespace}/${labelSelector}`,
+  const checkSelectors = (
+    unmatched: readonly UnmatchedSelector[],
+    check: typeof checkSelectorMatched | typeof checkAbsentSelector,
+  ): CoverageCheck[] =>
+    uniqueBy(
+      unmatched,
+      ({ resource, namespace, labelSelector }) => `${resource.name}/${namespace}/${labelSelector}`,
+    ).flatMap((each) => {
+      const { selection, versions } = toSelectorQuery(each, storedLabels)
+      return check(each.resource, selection, versions)
+    })
+  const selectors = checkSelectors(
+    runs.flatMap((run) => run.unmatchedSelectors),
+    checkSelectorMatched,
   )
-  const selectors = unmatched.map((each) => {
-    const { selection, versions } = toSelectorQuery(each, storedLabels)
-    return checkSelectorMatched(each.resource, selection, versions)
-  })
+  const absentSelectors = checkSelectors(
+    runs.flatMap((run) => run.absentSelectors),
+    checkAbsentSelector,
+  )
+  const hosts = checkHosts(
+    uniqueBy(
+      runs.flatMap((run) => run.hosts),
+      ({ searchNames }) => String(searchNames),
+    ),
+    {
+      records: [...new Set(runs.flatMap(({ dns }) => dns.records))],
+      namespaces: [...new Set(runs.flatMap(({ dns }) => dns.namespaces))],
+    },
+  )
+  const merged = [...objects, ...selectors, ...absentObjects, ...absentSelectors, ...hosts]
   // `judge` reports the first problem with a name. The last run is the longest, so it has the best suggestions.
-  return [...objects, ...selectors, ...runs.toReversed().flatMap(({ checks }) => checks)]
+  return [...merged, ...runs.toReversed().flatMap(({ checks }) => checks)]
+}
+
+function checkHosts(hosts: readonly RequestedHost[], dns: DnsHistory): CoverageCheck[] {
+  return hosts.flatMap((requested) => {
+    const id = `host ${requested.host}`
+    if (hasHostExisted(requested, dns)) return createNameCheck(id)
+    const message = describeUnknownHost(requested.host, dns)
+    // A failure needs no second report, because the failed request names the nearest record itself.
+    return message === undefined ? [] : createNameCheck(id, message, { mayBeUnreached: true })
+  })
+}
+
+/**
+ * Checks an object that a wait has found absent. If neither it nor a lookalike has existed, there is no check, and not
+ * a successful one, which would overrule a run that has had the lookalike.
+ */
+function checkAbsentObject(named: NamedObject, existingIds: readonly string[]): CoverageCheck[] {
+  const id = formatId(named)
+  if (existingIds.includes(id)) return [createNameCheck(id)]
+  const prefix = id.slice(0, -named.name.length)
+  const meant = existingIds.find(
+    (each) => each.startsWith(prefix) && resemblesName(named.name, each.slice(prefix.length)),
+  )
+  if (meant === undefined) return []
+  const hint = `${id} never existed. Did you mean ${meant}?`
+  const message = `${id} never existed, so a wait for its absence checked nothing. Did you mean ${meant}? Correct the name. If the object must never exist, check that with always or an assertion.`
+  return [createNameCheck(id, message, { object: id, mayBeUnreached: true, hint })]
+}
+
+/** Like `checkAbsentObject`, for a label selector. */
+function checkAbsentSelector(
+  resource: ResourceInfo,
+  selection: Selection,
+  versions: readonly ApiObject[],
+): CoverageCheck[] {
+  const { namespace, selector } = selection
+  const id = formatSelectorId(resource, selection)
+  const candidates = versions.filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace)
+  if (selector === undefined || candidates.some(selector.matchesLabels)) return [createNameCheck(id)]
+  const meant = respellSelector(selector, candidates)
+  if (meant === undefined) return []
+  const message = `the label selector "${selector.labelSelector}" never matched any ${resource.kind}, so a wait for their absence checked nothing. Did you mean "${meant}"? Correct the selector. If nothing must ever match, check that with always or an assertion.`
+  return [createNameCheck(id, message, { mayBeUnreached: true })]
 }
 
 function checkSelectorMatched(

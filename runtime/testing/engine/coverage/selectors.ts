@@ -15,6 +15,12 @@ export interface UnmatchedSelector {
   readonly labelSelector: string
 }
 
+export const toUnmatchedSelector = (resource: ResourceInfo, { namespace, selector }: Selection): UnmatchedSelector => ({
+  resource,
+  namespace,
+  labelSelector: selector?.labelSelector ?? '',
+})
+
 /** Labels that at least one object has had. */
 export interface StoredLabels {
   /** The object's etcd key without its name. */

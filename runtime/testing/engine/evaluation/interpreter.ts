@@ -6,6 +6,7 @@
 
 import { isAssertionError } from '#actor-model/base/assertion'
 import { type Attempt, isBlockFailure, NoDataError, requireTruthValue } from '#runtime/cluster-state/condition'
+import { UnsentRequestError } from '#runtime/cluster-state/precondition'
 import { isRetryable } from '../errors.ts'
 import { isPromiseLike, type Task } from '../task.ts'
 
@@ -63,11 +64,12 @@ export class ConditionInterpreter {
 
   /**
    * Whether an exception means that the condition is false, instead of ending the run. An `eventually` may throw until
-   * its object exists. The other kinds accept only missing data and failed assertions, which a `sometimes` must wrap in
-   * `passes`.
+   * its object exists, or the sender of its request runs. The other kinds accept only missing data and failed
+   * assertions, which a `sometimes` must wrap in `passes`.
    */
   private countsAsFalse(error: unknown): boolean {
-    if (!isRetryable(error)) return false
+    const awaitsSender = this.kind === 'eventually' && error instanceof UnsentRequestError
+    if (!isRetryable(error) && !awaitsSender) return false
     // An actor or another condition can end the run while this condition waits for a response.
     if (this.kind === 'eventually') return !this.run.hasEnded
     if (isBlockFailure(error) || error instanceof NoDataError) return true

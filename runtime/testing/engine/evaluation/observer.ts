@@ -7,6 +7,7 @@
 import { runReadOnly } from '#runtime/actor-system/engines/reentry'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { NoDataError } from '#runtime/cluster-state/condition'
+import { UnsentRequestError } from '#runtime/cluster-state/precondition'
 import { ReadLog } from '#runtime/cluster-state/queries/read-log'
 import type { ClusterPredicate } from './condition.ts'
 import { ConditionInterpreter, type InterpreterContext } from './interpreter.ts'
@@ -28,7 +29,7 @@ export class ConditionObserver {
     this.reads = new ReadLog(run.cluster.reader)
     this.evaluate = () => {
       const { value, error } = interpreter.attempt(() => predicate(run.cluster))
-      this.lacksData = error instanceof NoDataError
+      this.lacksData = error instanceof NoDataError || error instanceof UnsentRequestError
       return value
     }
   }
