@@ -135,7 +135,7 @@ async function rerunWithPlaceholders(
 const getVerdict = ({ outcome, recording }: RecordedInput) => [outcome?.status, recording.failure?.kind]
 
 const describeAllValues = (names: readonly string[]): string =>
-  [...names.map((name) => `Secret ${name}`), 'the credentials in URLs, commands and Helm values'].join(', ')
+  [...names.map((name) => `Secret ${name}`), 'the credentials in manifests, commands and Helm values'].join(', ')
 
 /** Returns a function that says whether a text is a value of these Secrets, in any of its forms. */
 function createValueMatcher(secrets: readonly ApiObject[]): (value: string) => boolean {

@@ -2,6 +2,7 @@
 
 import { distance } from 'fastest-levenshtein'
 import { isObjectLike, isRecord } from '#base/collections/records'
+import { listSettingCredentials } from '#base/credential-settings'
 import { isCredentialName } from '#base/credentials'
 import { parseYamlDocuments } from '#base/encoding/go-yaml'
 import { flattenList } from '#manifests/lists'
@@ -73,12 +74,12 @@ function listInlineFlags({ files = {} }: KubectlCommandLine, invocation: Invocat
   })
 }
 
-/** Whether a `KEY=VALUE` has the name of a credential, or a URL with a password. */
+/** Whether a `KEY=VALUE` assigns a credential, or has a URL with a password. */
 function isCredential(pair: string): boolean {
   if (!pair.includes('=')) return false
   const value = removeKey(pair)
   if (URL_WITH_PASSWORD.test(value)) return true
-  return isCredentialName(pair.slice(0, pair.indexOf('='))) && !SWITCH_VALUE.test(value)
+  return listSettingCredentials(pair.slice(0, pair.indexOf('=')), value).length > 0
 }
 
 /** Lists the variables of `set env` and `run` that look like credentials, as `KEY=VALUE`. */

@@ -2,7 +2,7 @@
 import { relative, sep } from 'node:path'
 import { FILE_HEADERS_ONLY, formatPatch, structuredPatch } from 'diff/lib/patch/create.js'
 import { visit } from 'yaml'
-import { TRUSTED_CARRIAGE_RETURN } from '../../output/filter.ts'
+import { redactSecrets, TRUSTED_CARRIAGE_RETURN } from '../../output/filter.ts'
 import { parseEditableYaml } from './edit-yaml.ts'
 
 /** The numbers of unchanged lines around each change, in order of preference. */
@@ -29,10 +29,16 @@ function listSecretLines(text: string): { readonly first: number; readonly last:
 export function formatDiff(file: string, before: string, after: string): string {
   const path = relative('.', file).split(sep).join('/')
   const secrets = listSecretLines(before)
+  // A plain word is hidden only beside its key, which may be on a line that the diff lacks.
+  const redacted = redactSecrets(before).split('\n')
+  const credentials = before
+    .split('\n')
+    .flatMap((line, i) => (line === redacted[i] ? [] : { first: i + 1, last: i + 1 }))
   for (const context of CONTEXT_SIZES) {
     const patch = structuredPatch(`a/${path}`, `b/${path}`, before, after, undefined, undefined, { context })
+    const hidden = context > 0 ? [...secrets, ...credentials] : secrets
     const showsSecret = patch.hunks.some(({ oldStart, oldLines }) =>
-      secrets.some(({ first, last }) => oldLines > 0 && oldStart <= last && oldStart + oldLines > first),
+      hidden.some(({ first, last }) => oldLines > 0 && oldStart <= last && oldStart + oldLines > first),
     )
     if (!showsSecret) return formatPatch(patch, FILE_HEADERS_ONLY).replaceAll('\r\n', `${TRUSTED_CARRIAGE_RETURN}\n`)
   }

@@ -2,28 +2,14 @@
 
 import { tryCall } from '#actor-model/base/try-call'
 import { deepEqual } from '#base/collections/equality'
-import { isObjectLike, isRecord } from '#base/collections/records'
 import { listTextSecrets, splitDocuments, tryParse } from '#machines/kubectl/secret-data'
 import { formatCommandLine } from '#protocol/kubectl'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCommandLine } from '#runtime/cluster/commands/kubectl-line'
-import { learnCluster, learnCommand } from '#runtime/inspection/redaction/cluster-redactor'
-import { listAssignedCredentials, listCredentials } from '#runtime/inspection/redaction/credential-values'
+import { learnCluster, learnCommand, listInputCredentials } from '#runtime/inspection/redaction/cluster-redactor'
 import { PlaceholderWriter } from '#runtime/inspection/redaction/placeholders'
 import { SecretRedactor } from '#runtime/inspection/redaction/redact'
 import { type Action, toYaml } from './actions.ts'
-
-/** The fields of a container in which manifests put passwords that belong in a Secret. */
-const CONTAINER_SETTINGS = ['env', 'args', 'command']
-
-/** Lists the credentials among the containers' settings and the ConfigMaps in a manifest or a patch. */
-function listPlainCredentials(value: unknown): string[] {
-  if (!isObjectLike(value)) return []
-  if (isRecord(value) && value['kind'] === 'ConfigMap') return listCredentials(value['data'])
-  return Object.entries(value).flatMap(([key, field]) =>
-    CONTAINER_SETTINGS.includes(key) ? listCredentials(field) : listPlainCredentials(field),
-  )
-}
 
 export class SecretHider {
   /** Whether a placeholder has replaced any value so far. */
@@ -41,18 +27,15 @@ export class SecretHider {
       const command = createCommandLine(action.line, action.stdin)
       learnCommand(this.redactor, command)
       this.learnManifests(action.stdin ?? '')
-      for (const word of command.argv) {
+      for (const word of command.argv)
         if (/^(-p|--\w+=)?[[{]/.test(word)) this.learnManifests(word.replace(/^[^[{]*/, ''))
-        // The flag `--from-literal=password=abc` has two names.
-        else for (const value of listAssignedCredentials(word)) this.redactor.learnValue(value)
-      }
     }
   }
 
   private learnManifests(text: string): void {
     // An argument may only look like YAML, and have an alias that cannot be resolved.
     for (const secret of tryCall(() => listTextSecrets(text)) ?? []) this.redactor.learnObject(secret)
-    for (const value of tryCall(() => listPlainCredentials(tryParse(text))) ?? []) this.redactor.learnValue(value)
+    this.redactor.learnCredentials(listInputCredentials(text))
   }
 
   /** Returns JSON data with placeholders, or the same data if it has no secret value. */

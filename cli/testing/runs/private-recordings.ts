@@ -3,7 +3,7 @@
  * it, so a recording that holds a secret value is only ever named by the path of a private file.
  */
 
-import { isRecord } from '#base/collections/records'
+import { isObjectLike, isRecord } from '#base/collections/records'
 import { hasSecretManifest } from '#machines/kubectl/secret-data'
 import type { ApiObject } from '#protocol/objects'
 import { learnOperation, listOperationSecrets } from '#runtime/inspection/redaction/cluster-redactor'
@@ -36,7 +36,12 @@ function holdsSecrets(recording: RunRecording): boolean {
     for (const [key, item] of Object.entries(value)) values.add(key).add(item)
   }
   const isSecret = (text: string) => hasSecretManifest(text) || redactor.findSecrets(text).length > 0
-  return [...values].some((value) => typeof value === 'string' && isSecret(value))
+  // A number or a plain word is hidden only beside its key.
+  const hasSetting = (holder: object) =>
+    Object.entries(holder).some(([key, item]) => typeof item === 'string' && redactor.isSetting(key, item, holder))
+  return [...values].some((value) =>
+    typeof value === 'string' ? isSecret(value) : isObjectLike(value) && hasSetting(value),
+  )
 }
 
 const getName = ({ failure }: RunRecording): string => failure?.name ?? 'run'

@@ -2,7 +2,8 @@
 
 import { tryCall } from '#actor-model/base/try-call'
 import { hasSecretManifest, listSentSecrets } from '#machines/kubectl/secret-data'
-import { listAssignedCredentials, listFileCredentials } from '#runtime/inspection/redaction/credential-values'
+import { listTextCredentials } from '#runtime/inspection/redaction/credential-text'
+import { listFileCredentials } from '#runtime/inspection/redaction/credential-values'
 import { SecretRedactor } from '#runtime/inspection/redaction/redact'
 import { parseTerminalLine } from './questions.ts'
 import type { Script, ScriptEntry } from './script.ts'
@@ -17,7 +18,7 @@ const UNFINISHED_SECRET = /\bstringData\b|\bkind:\s*secret\b|\b(?:create|patch)\
 export function hasSecret(text: string, redactor = new SecretRedactor()): boolean {
   if (hasSecretManifest(text) || UNFINISHED_SECRET.test(text) || redactor.findSecrets(text).length > 0) return true
   const sent = tryCall(() => listSentSecrets(parseTerminalLine(text))) ?? []
-  return sent.length > 0 || listAssignedCredentials(text).length > 0 || listFileCredentials(text).length > 0
+  return sent.length > 0 || listTextCredentials(text).length > 0 || listFileCredentials(text).length > 0
 }
 
 function getText(entry: ScriptEntry): string {

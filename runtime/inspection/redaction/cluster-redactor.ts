@@ -6,9 +6,12 @@
  */
 
 import { SortedMap } from '#actor-model/base/sorted-map'
+import { tryCall } from '#actor-model/base/try-call'
+import { memoizeByText } from '#base/collections/memoize'
+import type { Credential } from '#base/credential-settings'
 import type { MvccStore } from '#machines/control-plane/etcd/mvcc/store'
 import { getLatestKeyVersion } from '#machines/control-plane/etcd/mvcc/versions'
-import { listBodySecrets, listSecretSuffixes, listSentSecrets } from '#machines/kubectl/secret-data'
+import { listBodySecrets, listSecretSuffixes, listSentSecrets, tryParse } from '#machines/kubectl/secret-data'
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlCommand, KubectlInput } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
@@ -16,7 +19,9 @@ import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor
 import { findLatestEtcdStore } from '#runtime/cluster-state/queries/objects'
 import { listCurrentEtcdMembers } from '#runtime/cluster-state/topology/control-planes'
 import type { ClusterHosts } from '#runtime/cluster-state/topology/node-membership'
+import { listTextCredentials, TEXT_HINT } from './credential-text.ts'
 import { learnNotedSecrets } from './noted-secrets.ts'
+import { listArgumentCredentials, listPlainCredentials } from './plain-credentials.ts'
 import { findTestRedactor, SecretRedactor, type SecretValues } from './redact.ts'
 
 /** What a redactor has already read. Forks share most of it. */
@@ -61,8 +66,9 @@ export function learnCluster(redactor: SecretRedactor, { system, options }: Clus
 /** Learns what a script sends, which may never be stored. A recording has these operations too. */
 export function learnOperation(redactor: SecretRedactor, operation: ExternalOperation): void {
   const command = findKubectlCommand(operation)
-  if (command !== undefined) learnCommand(redactor, command)
-  else for (const secret of listOperationSecrets(operation)) redactor.learnObject(secret)
+  if (command !== undefined) return learnCommand(redactor, command)
+  for (const secret of listOperationSecrets(operation)) redactor.learnObject(secret)
+  if (operation.op === 'call') redactor.learnCredentials(listPlainCredentials(operation.event))
 }
 
 function findKubectlCommand(operation: ExternalOperation): KubectlCommand | undefined {
@@ -78,10 +84,29 @@ export function listOperationSecrets(operation: ExternalOperation): ApiObject[] 
   return isRequest ? listRequestSecrets(operation.event as ApiRequest) : []
 }
 
-/** Learns the values that a command gives to a Secret, which an error or a dry run may print. */
+const MAX_CACHED_BYTES = 16 * 2 ** 20
+
+/** Lists the credentials in manifests, or in any other file that a command reads. */
+export const listInputCredentials = memoizeByText((text): readonly Credential[] => {
+  if (!TEXT_HINT.test(text)) return []
+  // A text may only look like YAML, and have an alias that cannot be resolved.
+  const manifests = /\bmetadata["']?:/.test(text) ? tryCall(() => tryParse(text)) : undefined
+  return manifests === undefined ? listTextCredentials(text) : listPlainCredentials(manifests)
+}, MAX_CACHED_BYTES)
+
+function listCommandCredentials(command: KubectlCommand): readonly Credential[] {
+  if (command.command === 'apply') return listPlainCredentials(command.objects.map(({ object }) => object))
+  if (command.command !== 'line') return []
+  const { argv, stdin = '', files = {} } = command
+  const texts = Object.values(files).flatMap((file) => (typeof file === 'string' ? file : Object.values(file)))
+  return [...listArgumentCredentials(argv), ...[stdin, ...texts].flatMap(listInputCredentials)]
+}
+
+/** Learns the credentials in a command and the values that it gives to a Secret, which an error or a dry run may print. */
 export function learnCommand(redactor: SecretRedactor, command: KubectlCommand): void {
   const secrets = listSentSecrets(command)
   for (const secret of secrets) redactor.learnObject(secret)
+  redactor.learnCredentials(listCommandCredentials(command))
   if (command.command === 'apply') for (const { object } of command.objects) redactor.learnNames(object)
   if (command.command !== 'line') return
   // The value of a pair has already been judged by its key, which says whether it is a port.

@@ -88,8 +88,9 @@ export class PlaceholderWriter {
    * text misses short and common values.
    */
   replaceData<T>(data: T): T {
-    const replacer = trackUserFields((key, item, isUserField) => {
-      if (typeof item === 'string') return !isUserField && STRUCTURAL_FIELD.test(key) ? item : this.replaceText(item)
+    const replacer = trackUserFields((key, item, isUserField, holder) => {
+      if (typeof item === 'string')
+        return !isUserField && STRUCTURAL_FIELD.test(key) ? item : this.replaceText(item, key, holder)
       if (!isRecord(item)) return item
       if (item['kind'] === 'Secret') return this.replaceBody(item)
       if (isUserField) return item
@@ -119,11 +120,11 @@ export class PlaceholderWriter {
     return replaced === text ? encoded : this.finish(encodeBase64(replaced))
   }
 
-  private replaceText(text: string): string {
+  private replaceText(text: string, key = '', holder?: object): string {
     if (this.finished.has(text)) return text
     // `kubectl apply` copies a Secret into an annotation.
     if (hasSecretManifest(text) && isJson(text)) return this.replaceManifests(text)
-    return replaceRanges(text, this.redactor.findSecrets(text), (found) => {
+    return replaceRanges(text, this.redactor.findFieldSecrets(key, text, holder), (found) => {
       const decoded = decodeText(found)
       const isEncoded = decoded !== undefined && this.redactor.findSecrets(decoded).length > 0
       return isEncoded ? this.replaceEncoded(found) : this.replaceValue(found)

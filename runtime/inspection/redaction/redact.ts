@@ -1,6 +1,6 @@
 /**
- * Keeps Secret values and tokens out of traces and other output, which people share. A redactor learns the values of
- * the Secrets that it is shown, and then hides them wherever they appear:
+ * Keeps Secret values and other credentials out of traces and other output, which people share. A redactor learns them
+ * from the objects that it is shown, and then hides them wherever they appear:
  *
  * ```ts
  * const redactor = new SecretRedactor()
@@ -10,19 +10,22 @@
  * ```
  *
  * `findSecrets` has the four searches: for whole values in their usual encodings, for what is left of a shortened
- * value, for an ordinary setting beside its key, and for credentials that are recognized by their form, as in the last
- * line.
+ * value, for a number or a plain word beside its key, and for credentials that are recognized by their form, as in the
+ * last line.
  */
 
 import { base64 } from '@scure/base'
 import { tryCall } from '#actor-model/base/try-call'
 import { isRecord } from '#base/collections/records'
 import { MIN_INDEXED_LENGTH, SubstringIndex, type TextRange } from '#base/collections/substring-index'
+import type { Credential } from '#base/credential-settings'
 import { encodeBase64 } from '#base/encoding/base64'
 import type { ApiObject } from '#protocol/objects'
+import { CREDENTIAL_HINT, findCredentialsByForm, HELM_RELEASE, listUrlPasswords } from './credential-forms.ts'
 import { listAssignedCredentials, listInlineCredentials, listJsonCredentials } from './credential-values.ts'
 import { listEmbeddedBase64, listEncodings, listHostForms } from './encodings.ts'
-import { findSettingValues, formatSetting, isOrdinaryWord, isPortSetting } from './ordinary-settings.ts'
+import { findNeighbourName, isOrdinaryWord, isPlainValue, isPortSetting, SettingIndex } from './ordinary-settings.ts'
+import { listPlainCredentials } from './plain-credentials.ts'
 import { isApplication, listPublicNames } from './public-names.ts'
 import { trackUserFields } from './user-fields.ts'
 
@@ -31,18 +34,6 @@ export const REDACTED = '<redacted>'
 /** Tools such as kubectl and kapp copy a whole Secret into an annotation, so only these annotations are kept. */
 const PUBLIC_ANNOTATION = /^(kubernetes\.io\/service-account\.|meta\.helm\.sh\/)/
 const OBJECT_REFERENCE = /^<[A-Z]\w* [\w./:-]+( @\d+)?>$/
-/** An explanation may have shortened a token or a URL before it is redacted. */
-const JSON_WEB_TOKEN = /(?<![\w-])eyJ[\w-]+\.[\w-]+(?:\.[\w-]*|(?=…))/g
-/** The value of a Helm release's Secret: a gzip stream in base64, which the API encodes once more. */
-const HELM_RELEASE = /(?:H4sIA|SDRzSU)[A-Za-z\d+/]{20,}={0,2}/g
-/** The password in a URL, unless it is a variable, a template, or a port. */
-const URL_PASSWORD =
-  /(:\/\/[^\s/:@"]*:)(?!\$[({]|\$[A-Z_]+@|\{\{|\d{1,5}(?:[?;]\w+=|[,):]*…))(?:[^\s/"]+(?=@(?!sha256:))|[^\s/"@]+(?=…))/g
-/** A password among the parameters of a URL, as JDBC has it. */
-const URL_PARAMETER = /([?&;]password=)(?![$<{])[^\s&;"'\\]+/g
-const CREDENTIAL_FORMS = [JSON_WEB_TOKEN, HELM_RELEASE, URL_PASSWORD, URL_PARAMETER]
-/** A text without any of these has none of the forms above. */
-const CREDENTIAL_HINT = /eyJ|H4sIA|SDRzSU|:\/\/[^\s/"]*[@…]|password=/
 /** Shorter values occur in too much unrelated text to be searched for. */
 const MIN_SEARCHED_LENGTH = MIN_INDEXED_LENGTH
 /** The simulator prints these values itself, as flags and statuses. Hiding one would only show that a Secret has it. */
@@ -92,8 +83,10 @@ export class SecretRedactor {
   private readonly values = new SubstringIndex()
   /** The values, in base64, whose encodings are all known. */
   private readonly learned = new Set<string>()
-  /** The entries of Secrets, as `key=value`, whose values are hidden only beside their keys. */
-  private readonly settings: Set<string>
+  /** The credentials outside Secrets whose encodings are all known. */
+  private readonly learnedCredentials = new Set<string>()
+  /** The values that are hidden only beside their keys. */
+  private readonly settings = new SettingIndex()
   /** The names that stay visible even if a Secret has the same text; see `addPublicName`. */
   private readonly publicNames = new SubstringIndex()
   /** The names of workloads and accounts. A value that is a part of one becomes a public name itself. */
@@ -104,7 +97,7 @@ export class SecretRedactor {
   /** @param parent The new redactor starts with a copy of what this one knows. */
   constructor(parent?: SecretRedactor) {
     this.applicationNames = new Set(parent?.applicationNames)
-    this.settings = new Set(parent?.settings)
+    this.settings.merge(parent?.settings.all ?? [])
     for (const name of parent?.publicNames.all ?? [...BUILT_IN_NAMES, REDACTED]) this.addPublicName(name)
     for (const value of parent?.values.all ?? []) this.addValue(value)
   }
@@ -112,13 +105,13 @@ export class SecretRedactor {
   /** The values, and the public names that contain one. */
   get state(): RedactorState {
     const names = [...this.publicNames.all].filter((name) => this.values.find(name).length > 0)
-    return { secrets: [...this.values.all], names, settings: [...this.settings] }
+    return { secrets: [...this.values.all], names, settings: [...this.settings.all] }
   }
 
   merge({ secrets, names, settings }: RedactorState): void {
     for (const secret of secrets) this.addValue(secret)
     for (const name of names) this.addPublicName(name)
-    for (const setting of settings) this.settings.add(setting)
+    this.settings.merge(settings)
   }
 
   addValue(value: string): void {
@@ -146,9 +139,10 @@ export class SecretRedactor {
     return false
   }
 
-  /** Remembers an object's names, the values of a Secret, and the credentials among an object's Helm values. */
+  /** Remembers an object's names, the values of a Secret, and the credentials among settings and Helm values. */
   learnObject(object: ApiObject): void {
     this.learnNames(object)
+    this.learnCredentials(listPlainCredentials(object))
     for (const value of listInlineCredentials(object)) this.learnValue(value)
     if (object.kind !== 'Secret') return
     const { data, stringData } = object as SecretValues
@@ -158,11 +152,22 @@ export class SecretRedactor {
     for (const [key, text] of Object.entries(stringData ?? {})) this.learnEntry(key, String(text))
   }
 
+  /** Remembers credentials that are in no Secret. A number or a plain word will be hidden only beside its key. */
+  learnCredentials(credentials: readonly Credential[]): void {
+    for (const [name, value] of credentials) {
+      if (isPlainValue(value)) this.settings.add(name, value)
+      else if (!this.learnedCredentials.has(value)) {
+        this.learnedCredentials.add(value)
+        this.addEncodings(value)
+      }
+    }
+  }
+
   private learnEntry(key: string, text: string, encoded = encodeBase64(text)): void {
     const value = text.trim()
     if (isPublicEntry(key, value)) return
     const isPort = isPortSetting(key, value)
-    if (isPort || isOrdinaryWord(value)) this.settings.add(formatSetting(key, value))
+    if (isPort || isOrdinaryWord(value)) this.settings.add(key, value)
     if (HOST_KEY.test(key)) this.addValue(value.toLowerCase())
     // A port does not become a public name, because another key may have the same digits as a PIN.
     if (isPort) this.addValue(encoded)
@@ -199,7 +204,7 @@ export class SecretRedactor {
     return [
       ...this.findValues(text),
       ...this.findFragments(text),
-      ...findSettingValues(text, this.settings),
+      ...this.settings.find(text),
       ...findCredentialsByForm(text),
     ]
   }
@@ -249,10 +254,23 @@ export class SecretRedactor {
     return candidates
   }
 
-  /** Redacts a string of JSON data. Its key counts too, because a Secret's ordinary settings are hidden beside theirs. */
-  redactField(key: string, text: string): string {
-    const isSetting = this.settings.size > 0 && this.settings.has(formatSetting(key, text.trim()))
-    return isSetting ? REDACTED : this.redactText(text)
+  /**
+   * Whether a string of JSON data is a value that is hidden only beside this key.
+   *
+   * @param holder The object or list that has the field.
+   */
+  isSetting(key: string, text: string, holder: object = {}): boolean {
+    return this.settings.hasField(key, text, findNeighbourName(holder, key))
+  }
+
+  /** Like {@link findSecrets}, for a string of JSON data. */
+  findFieldSecrets(key: string, text: string, holder?: object): TextRange[] {
+    return this.isSetting(key, text, holder) ? [{ start: 0, end: text.length }] : this.findSecrets(text)
+  }
+
+  /** Redacts a string of JSON data. */
+  redactField(key: string, text: string, holder?: object): string {
+    return replaceRanges(text, this.findFieldSecrets(key, text, holder), () => REDACTED)
   }
 
   /**
@@ -261,14 +279,14 @@ export class SecretRedactor {
    * @param keptFields An identifier under one of these keys stays intact, unless a user has chosen the key.
    */
   redactJson(json: string, keptFields = IDENTIFYING_FIELDS): string {
-    if (this.values.all.size === 0 && !CREDENTIAL_HINT.test(json)) return json
+    if (this.values.all.size + this.settings.all.size === 0 && !CREDENTIAL_HINT.test(json)) return json
     // Escapes can hide a match in the serialized form.
     if (!json.includes('\\') && this.findSecrets(json).length === 0) return json
-    const replacer = trackUserFields((key, item, isUserField) => {
+    const replacer = trackUserFields((key, item, isUserField, holder) => {
       if (Array.isArray(item)) return item.map((each) => this.redactItemName(each))
       if (typeof item !== 'string' || OBJECT_REFERENCE.test(item)) return item
       const isKept = !isUserField && keptFields.has(key) && IDENTIFIER.test(item)
-      return isKept ? item : this.redactField(key, item)
+      return isKept ? item : this.redactField(key, item, holder)
     })
     return JSON.stringify(JSON.parse(json), replacer)
   }
@@ -284,16 +302,16 @@ export class SecretRedactor {
   redactRecord(record: Readonly<Record<string, unknown>>): Record<string, unknown> {
     const entries = Object.entries(record).map(([key, value]) => [
       this.redactText(key),
-      this.redactUserData(value, key),
+      this.redactUserData(value, key, record),
     ])
     return Object.fromEntries(entries)
   }
 
   /** Like {@link redactRecord}, for JSON data of any type. */
-  redactUserData(value: unknown, key = ''): unknown {
-    if (Array.isArray(value)) return value.map((item) => this.redactUserData(item))
+  redactUserData(value: unknown, key = '', holder?: object): unknown {
+    if (Array.isArray(value)) return value.map((item, i) => this.redactUserData(item, String(i), value))
     if (isRecord(value)) return this.redactRecord(value)
-    if (typeof value === 'string') return this.redactField(key, value)
+    if (typeof value === 'string') return this.redactField(key, value, holder)
     const redacted = this.redactText(String(value))
     return redacted === String(value) ? value : redacted
   }
@@ -345,26 +363,9 @@ const isPublicEntry = (key: string, value: string): boolean =>
 const isHelmRelease = (key: string, encoded: unknown): boolean =>
   key === 'release' && String(encoded).replace(HELM_RELEASE, '') === ''
 
-/** Lists the passwords of the URLs in a text, as they are written and decoded. */
-function listUrlPasswords(text: string): string[] {
-  return findCredentialsByForm(text, [URL_PASSWORD, URL_PARAMETER]).flatMap(({ start, end }) => {
-    const password = text.slice(start, end)
-    // Decoding fails if the password has a percent sign that starts no escape.
-    return tryCall(() => [password, decodeURIComponent(password)]) ?? [password]
-  })
-}
-
 function isInsideWord(text: string, { start, end }: TextRange): boolean {
   const neighbours = `${text[start - 1] ?? ''}${text[end] ?? ''}`
   return SHORT_WORD.test(text.slice(start, end)) && /[a-z]/i.test(neighbours)
-}
-
-/** Finds the matches of the patterns. The first group of a pattern, such as `?password=`, stays visible. */
-function findCredentialsByForm(text: string, forms = CREDENTIAL_FORMS): TextRange[] {
-  if (!CREDENTIAL_HINT.test(text)) return []
-  return forms
-    .flatMap((form) => [...text.matchAll(form)])
-    .map(({ 0: match, 1: kept = '', index }) => ({ start: index + kept.length, end: index + match.length }))
 }
 
 /** Ranges that touch or overlap are replaced as one. */

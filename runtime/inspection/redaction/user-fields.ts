@@ -12,7 +12,7 @@ const STANDARD_FIELDS = new Set(['apiVersion', 'kind', 'metadata'])
 const KUBERNETES_API_VERSION = /^(\w+\/|[\w.]+\.k8s\.io\/)?v\d\w*$/
 
 /** Like a replacer of `JSON.stringify`. `isUserField` says that the key has only the meaning that a user has given it. */
-type FieldReplacer = (key: string, value: unknown, isUserField: boolean) => unknown
+type FieldReplacer = (key: string, value: unknown, isUserField: boolean, holder: object) => unknown
 
 function isCustomResource(holder: object): boolean {
   const { apiVersion } = holder as { readonly apiVersion?: unknown }
@@ -24,7 +24,7 @@ export function trackUserFields(replace: FieldReplacer): (this: object, key: str
   const userContents = new Set<unknown>()
   return function (key, value) {
     const isUserField = userContents.has(this) || (!STANDARD_FIELDS.has(key) && isCustomResource(this))
-    const replaced = replace(key, value, isUserField)
+    const replaced = replace(key, value, isUserField, this)
     if (isObjectLike(replaced) && (isUserField || USER_CONTENT_FIELDS.has(key))) userContents.add(replaced)
     return replaced
   }

@@ -72,12 +72,14 @@ const toEntry = ({ run, violation }: Occurrence, { redact }: BaselineOptions): A
  * cause, so an entry holds for all of them. `unexplained` names no cause, and would hide any harm.
  */
 function createEntryMatcher({ warnings }: Baseline, options: BaselineOptions) {
-  const entriesByKey = Map.groupBy(warnings, getWarningKey)
+  // An entry can contain a value that was not secret when it was written, beside one that was.
+  const getKey = ({ object, cause, detail }: Omit<AcceptedWarning, 'experiments'>): string =>
+    getWarningKey({ object, cause, detail: detail && options.redact(detail) })
   return (occurrence: Occurrence): AcceptedWarning[] => {
     const { run, violation } = occurrence
-    // A Secret that is added later can have a value that the entry has always contained.
-    return [violation, toEntry(occurrence, options)]
-      .flatMap((each) => entriesByKey.get(getWarningKey(each)) ?? [])
+    const key = getKey(violation)
+    return warnings
+      .filter((entry) => entry.object === violation.object && getKey(entry) === key)
       .filter((entry) => entry.cause !== 'unexplained' || entry.experiments.includes(run.job.experiment))
   }
 }

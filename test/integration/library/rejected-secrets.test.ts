@@ -96,6 +96,8 @@ test.each([
   [`create secret docker-registry old --docker-username=a --docker-password ${VALUE}`, 'already exists'],
   [`set env deploy/none MODE=public PASSWORD=${VALUE}`, 'MODE=public'],
   [`set env deploy/none BYPASS=cache TOKEN_TTL=3600 SESSION_COOKIE=${VALUE}`, 'BYPASS=cache TOKEN_TTL=3600'],
+  [`set env deploy/none MAX_TOKENS=4096 API_TOKEN=${VALUE}`, 'MAX_TOKENS=4096'],
+  [`create configmap a -n none --from-literal=password=${VALUE}`, 'password=<redacted>'],
   [`set env deploy/none DB_PW=${VALUE}`, 'DB_PW=<redacted>'],
   [`set env deploy/none -e DB=postgres://me:${VALUE}@db`, 'DB=<redacted>'],
   [`set env deploy/none PASSWORD=the ${VALUE}`, 'must be specified before'],
@@ -172,7 +174,7 @@ test.each<[string, (cluster: Cluster) => unknown]>([
   ['a flag', ({ kubectl }) => kubectl(`get pods -o ${VALUE}`)],
   ['a verb', ({ kubectl }) => kubectl.attempt([VALUE])],
   ['the argument of a method', ({ kubectl }) => kubectl.scale('deploy/web', VALUE as never)],
-  ['a patch', ({ kubectl }) => kubectl.patch('secret/old', VALUE as never)],
+  ['a patch', ({ kubectl }) => kubectl.patch('secret/old', `the ${VALUE}` as never)],
 ])('an error hides the value of a stored Secret that is passed as %s', (_, run) => {
   const fork = cluster.fork()
   fork.kubectl(`${CREATE} --from-literal=a=${VALUE}`)

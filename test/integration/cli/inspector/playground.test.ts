@@ -246,6 +246,7 @@ describe('a Secret', () => {
     'patch secret db -p \'{"data":{"a":"YQ=="}}\'',
     'set env deploy/web DB_PASSWORD=Walrus-739184',
     'env:\n  - name: DB_PASSWORD\n    value: Walrus-739184',
+    'data:\n  redis.conf: |\n    requirepass walrus',
     'data:\n  url: postgres://app:Walrus-739184@db/app',
   ])('is found in %j', (text) => expect(hasSecret(text)).toBe(true))
 

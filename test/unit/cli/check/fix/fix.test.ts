@@ -83,6 +83,14 @@ test('a diff shows no line of a Secret', () => {
   expect(files[0]?.diff).not.toContain('abc')
 })
 
+test('a diff leaves out a password whose name is not among its lines', () => {
+  const env = '          env:\n            - name: DB_PASSWORD\n              value: walrus\n'
+  const file = write('password.yaml', `${WEB}${env}          stdin: true\n          tty: true\n`)
+  const { files } = load(file)([createFinding({ strategy: { type: 'Recreate' } })], false)
+  expect(files[0]?.diff).toContain('+    type: Recreate')
+  expect(files[0]?.diff).not.toContain('walrus')
+})
+
 test('a diff is withheld if the change is on the line of a Secret', () => {
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'pin' }, stringData: { pin: 'abc' } }
   const file = write('line.json', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [parse(WEB), secret] }))

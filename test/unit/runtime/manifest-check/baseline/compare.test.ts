@@ -219,6 +219,13 @@ describe('an update', () => {
     expect(judged).toMatchObject({ status: 'passed', updated: { warnings: [{ detail: '<redacted>:80' }] } })
   })
 
+  test('matches an entry that has one value redacted, and another that has become secret since', () => {
+    const stored = { warnings: [{ ...ACCEPTED, detail: '<redacted>/?token=walrus' }] }
+    const redact = (text: string) => text.replaceAll(/hunter2|walrus/g, '<redacted>')
+    const judged = judge(drain(violation({ detail: 'hunter2/?token=walrus' })), { stored, redact })
+    expect(judged).toMatchObject({ status: 'passed', obsolete: [] })
+  })
+
   test('writes nothing if a workload does not start, even with only a warning', () => {
     const deploy = run('deploy', {
       violations: [violation({ property: 'ready', cause: 'capacity' })],
