@@ -13,10 +13,10 @@ import { toLoadedObject } from '#manifests/loaded-objects'
 import type { ApiObject } from '#protocol/objects'
 import { Simulation } from '#runtime/actor-system/simulation/simulation'
 import type { Cluster } from '#runtime/cluster/cluster'
+import { assignmentSchema } from '#runtime/cluster/config/helm-assignment'
 import { CONFIGURED_WARNINGS } from '#runtime/cluster/config/warnings'
 import { clusterSchema } from '#runtime/cluster/create'
 import { toChartRelease } from '#runtime/cluster/helm/chart-release'
-import { redactHelmLine } from '#runtime/cluster/helm/credentials'
 import { loadedReleases } from '#runtime/cluster/install/releases'
 import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
@@ -62,7 +62,7 @@ const loadOptionsSchema = v.optional(
     cluster: v.optional(clusterSchema),
     namespace: v.optional(stringSchema),
     values: v.optional(listOf(stringSchema, expecting("a list of files, such as ['prod.yaml']"))),
-    set: v.optional(listOf(stringSchema, expecting("a list such as ['replicaCount=3']"))),
+    set: v.optional(listOf(assignmentSchema, expecting("a list such as ['replicaCount=3']"))),
     release: v.optional(stringSchema),
     apiVersions: v.optional(listOf(stringSchema)),
     isUpgrade: v.optional(booleanSchema),
@@ -76,17 +76,6 @@ const configOptionsSchema = v.optional(
   closedObject({ values, set, apiVersions, enableHelm: helmPermission, allowRemote }),
 )
 const reportOptionsSchema = v.optional(closedObject({ title: v.optional(stringSchema) }))
-
-/** Like `checkArguments`, whose error quotes a `set` that was given as one string instead of a list. */
-function checkLoadArguments(signature: string, args: ArrayLike<unknown>, schemas: readonly v.GenericSchema[]): void {
-  try {
-    checkArguments(signature, args, schemas)
-  } catch (error) {
-    const assignments = String((args[1] as HelmOptions | undefined)?.set ?? '')
-    for (const value of redactHelmLine(['--set', assignments]).credentials) getOutputRedactor().learnValue(value)
-    throw redactUsageError(error, getOutputRedactor)
-  }
-}
 
 /**
  * Reads YAML and JSON manifests from files, folders (recursively), standard input (`-`), kustomizations and Helm
@@ -106,7 +95,7 @@ export async function loadManifests(
   paths: string | URL | readonly (string | URL)[],
   options: HelmOptions & { readonly cluster?: Cluster } = {},
 ): Promise<ApiObject[]> {
-  checkLoadArguments('loadManifests(paths, options)', arguments, [pathsSchema, loadOptionsSchema])
+  checkArguments('loadManifests(paths, options)', arguments, [pathsSchema, loadOptionsSchema])
   const { cluster, ...helmOptions } = options
   const profile = cluster?.reader.profile ?? getApiProfile(resolveFeatures())
   const clusterNamespace = cluster && getDefaultNamespace(cluster.system)
@@ -144,7 +133,7 @@ export async function loadConfig(
   folder: string | URL,
   loadOptions: Pick<HelmOptions, 'values' | 'set' | 'allowRemote' | 'enableHelm' | 'apiVersions'> = {},
 ): Promise<ConfiguredOptions> {
-  checkLoadArguments('loadConfig(folder, options)', arguments, [pathSchema, configOptionsSchema])
+  checkArguments('loadConfig(folder, options)', arguments, [pathSchema, configOptionsSchema])
   try {
     return await readConfiguredOptions(toFilePath(folder), loadOptions)
   } catch (error) {

@@ -1,5 +1,5 @@
 /** Parses the durations that the public API accepts, and formats simulated time for messages. */
-import { abbreviateInput } from './abbreviate-input.ts'
+import { describeInput } from './abbreviate-input.ts'
 import { UsageError } from './usage-error.ts'
 
 type Amount<Unit extends string> = `${number}${Unit}`
@@ -24,13 +24,15 @@ export const isDuration = (value: unknown): value is Duration =>
  * Converts a duration to milliseconds.
  *
  * @param duration Milliseconds, or text such as `90s`, `1m30s`, `500ms` or `1d12h`.
+ * @param source The call or option that has received the duration. It begins the message of an error.
  * @throws {UsageError} When the duration is malformed.
  */
-export function toMilliseconds(duration: number | string): number {
-  if (!isDuration(duration))
-    throw new UsageError(
-      `"${abbreviateInput(duration)}" is not a valid duration; use for example 90s, 2m, 1m30s or 500ms`,
-    )
+export function toMilliseconds(duration: number | string, source?: string): number {
+  if (!isDuration(duration)) {
+    const given = describeInput(duration).replace(/^an? /, 'this ')
+    const problem = `${given} is not a valid duration; use for example 90s, 2m, 1m30s or 500ms`
+    throw new UsageError(source === undefined ? problem : `${source}: ${problem}`)
+  }
   if (typeof duration === 'number') return duration
   return [...duration.matchAll(DURATION_PART)].reduce(
     (sum, [, count, unit]) => sum + Number(count) * (MS_PER_UNIT[unit as string] as number),

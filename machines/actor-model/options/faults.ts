@@ -1,8 +1,7 @@
 /** What the faults of a cluster and those of a simulation share: their fields and their parser. */
 import * as v from 'valibot'
-import { findSimilarName } from '../base/nearest.ts'
 import { durationSchema, parseOptions } from './parse.ts'
-import { closedObject, formatChoices } from './schema.ts'
+import { closedObject, describeUnknownChoice } from './schema.ts'
 import { UsageError } from './usage-error.ts'
 
 export const nameSchema = v.pipe(v.string(), v.nonEmpty('must not be empty'))
@@ -38,7 +37,7 @@ export function requireFaultKind<Kind extends string>(name: unknown, kinds: read
   const kind = kinds.find((known) => known === name)
   if (kind !== undefined) return kind
   if (name === undefined) throw new UsageError(`a fault needs a "kind". Choose from ${kinds.join(', ')}`)
-  throw new UsageError(`unknown fault kind "${name}"${formatChoices(findSimilarName(String(name), kinds), kinds)}`)
+  throw new UsageError(describeUnknownChoice('fault kind', String(name), kinds))
 }
 
 /** @throws {UsageError} When the kind or a field is unknown, or a field is missing or invalid. */

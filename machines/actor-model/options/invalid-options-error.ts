@@ -8,9 +8,9 @@ export class InvalidOptionsError extends UsageError {
   override name = 'InvalidOptionsError'
   #path: OptionPath = []
 
-  /** Returns an error whose message begins with `source`, if any, and the path. */
-  static at(path: OptionPath, problem: string, source = ''): InvalidOptionsError {
-    const location = path.map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`)).join('')
+  /** Returns an error whose message begins with `source`, if any, and the path, or `shownPath` in its place. */
+  static at(path: OptionPath, problem: string, source = '', shownPath = path): InvalidOptionsError {
+    const location = shownPath.map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`)).join('')
     const error = new InvalidOptionsError([source, location.replace(/^\./, ''), problem].filter(Boolean).join(': '))
     error.#path = path
     return error

@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { abbreviateInput } from './abbreviate-input.ts'
 import { type Duration, type DurationText, isDuration, toMilliseconds } from './duration.ts'
 import { InvalidOptionsError } from './invalid-options-error.ts'
-import { expecting } from './schema.ts'
+import { expecting, formatReceived } from './schema.ts'
 
 /** A `Duration` that is finite and not negative. */
 export const durationSchema: v.GenericSchema<Duration> = v.pipe(
@@ -52,10 +52,11 @@ export const REAL_TIMEOUT_CURES = {
   timeout: "write within: '2m' to limit a wait in simulated time, or realTimeout: '10m' for a limit in real time",
 }
 
-const describeIssue = ({ expected, received }: v.BaseIssue<unknown>): string =>
-  expected === null
-    ? `${abbreviateInput(received)} is not valid`
-    : `expected ${expected}, but got ${abbreviateInput(received)}`
+const describeIssue = (issue: v.BaseIssue<unknown>): string =>
+  issue.expected === null ? `${formatReceived(issue)} is not valid` : expecting(issue.expected)(issue)
+
+/** A key such as `password=abc`, `password:abc` or `shop/secret/db/abc` may be a pair with the wrong separator. */
+const formatBadKey = (key: string): string => abbreviateInput(key.replace(/^([^=:\s]*[=:\s]|(?:[^/]*\/){3}).+/s, '$1…'))
 
 /** If the value has the shape of one alternative of a union, the problem inside that alternative is reported. */
 function toError(issue: v.BaseIssue<unknown>, parent: readonly v.IssuePathItem[], source: string): InvalidOptionsError {
@@ -63,7 +64,10 @@ function toError(issue: v.BaseIssue<unknown>, parent: readonly v.IssuePathItem[]
   const inner = issue.issues?.find((alternative) => alternative.path !== undefined)
   if (inner !== undefined) return toError(inner, path, source)
   const keys = path.map(({ key }) => (typeof key === 'number' ? key : String(key)))
-  return InvalidOptionsError.at(keys, issue.message, source)
+  const shownKeys = keys.map((key, i) =>
+    typeof key === 'string' && path[i]?.origin === 'key' ? formatBadKey(key) : key,
+  )
+  return InvalidOptionsError.at(keys, issue.message, source, shownKeys)
 }
 
 /**

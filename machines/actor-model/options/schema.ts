@@ -2,14 +2,16 @@
 
 import * as v from 'valibot'
 import { findSimilarName } from '../base/nearest.ts'
-import { abbreviateInput } from './abbreviate-input.ts'
+import { abbreviateInput, describeInput } from './abbreviate-input.ts'
 import { findMeantOption } from './synonyms.ts'
 
-function formatReceived({ input, received }: v.BaseIssue<unknown>): string {
-  if (typeof input === 'string') return JSON.stringify(abbreviateInput(input))
-  if (typeof input === 'number') return String(input)
-  if (Array.isArray(input)) return input.length === 0 ? 'an empty list' : 'a list'
-  return isPlainObject(input) ? 'an object' : received
+/** The types of schemas that take no number at all. */
+const NON_NUMERIC_TYPES = new Set(['array', 'null', 'string'])
+
+export function formatReceived({ input, type, kind }: v.BaseIssue<unknown>): string {
+  const received = describeInput(input, !NON_NUMERIC_TYPES.has(type))
+  // The value has the right type here, and the wrong form.
+  return received === 'a string' && kind === 'validation' ? 'a string of another form' : received
 }
 
 /** Returns a message such as `expected a list, but got null`. */
@@ -22,6 +24,13 @@ export const expecting =
 export function formatChoices(meant: string | undefined, names: readonly string[]): string {
   const choices = `Choose from ${names.join(', ')}`
   return meant === undefined ? `. ${choices}` : `; did you mean "${meant}"? ${choices}`
+}
+
+/** Says that `input` is none of `names`. It quotes only a misspelling of one, because other text may be a password. */
+export function describeUnknownChoice(what: string, input: string, names: readonly string[]): string {
+  const meant = findSimilarName(input, names)
+  const quoted = meant === undefined ? '' : ` ${JSON.stringify(abbreviateInput(input))}`
+  return `unknown ${what}${quoted}${formatChoices(meant, names)}`
 }
 
 /** Also true for a class instance, such as a machine, and for an object of another realm. */
@@ -120,8 +129,7 @@ export const oneOf = <const T extends string | number>(values: readonly T[]): v.
     const { input } = issue
     if (typeof input !== 'string' || typeof values[0] !== 'string')
       return expecting(`one of ${values.join(', ')}`)(issue)
-    const names = values.map(String)
-    return `unknown value ${JSON.stringify(input)}${formatChoices(findSimilarName(input, names), names)}`
+    return describeUnknownChoice('value', input, values.map(String))
   })
 
 export const booleanSchema: v.GenericSchema<boolean> = v.boolean(expecting('true or false'))

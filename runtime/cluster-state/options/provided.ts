@@ -47,6 +47,9 @@ export const listPresentKeys = (keys: readonly string[]): string[] => keys.filte
 const nameSchema = v.pipe(
   v.string(),
   v.rawCheck(({ dataset, addIssue }) => {
+    // The parser of names would quote a value that stands in the name.
+    if (/=|\/.*\/.*\//.test(String(dataset.value)))
+      return addIssue({ message: 'expected KIND/NAME or NAMESPACE/KIND/NAME. List keys and values after the name' })
     try {
       splitObjectName(dataset.value, { call: 'invalid name' })
     } catch (error) {

@@ -11,6 +11,7 @@ import {
 } from '#runtime/cluster-state/options/options'
 import { clusterOptionsSchema } from '#runtime/cluster-state/options/schema'
 import { type CheckSettings, checkSettingsSchema, getCheckSettingsSchema } from './check-settings.ts'
+import { assignmentSchema } from './helm-assignment.ts'
 import { type WarningLevels, warningLevelsSchema } from './warnings.ts'
 
 const checkSectionSchema: v.GenericSchema<CheckSettings> = checkSettingsSchema
@@ -25,7 +26,6 @@ const fileSchema = closedObject({
 })
 
 const pathSchema = stringOf('a path, relative to the config file')
-const assignmentSchema = stringOf('KEY=VALUE, such as replicaCount=3', (text) => /^[^=]+=/.test(text))
 
 const { namespace, provided, manifests: _manifests, ...bootEntries } = clusterOptionsSchema.entries
 

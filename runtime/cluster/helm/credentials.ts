@@ -48,7 +48,9 @@ export function redactHelmLine(argv: readonly string[]): RedactedLine {
     const [path, value] = assignment
     const nested = listEmbeddedCredentials(assignment) ?? []
     const isHidden = nested.length > 0 || isCredential(assignment, all)
-    if (isHidden) credentials.push(...new Set([value, ...listSetItems(value), ...nested]))
+    // Helm takes what follows a comma for another key, and its error quotes that.
+    const strays = /^[[{]/.test(value) ? [] : value.split(/(?<!\\),/).slice(1)
+    if (isHidden) credentials.push(...new Set([value, ...listSetItems(value), ...strays, ...nested]))
     const shown = isHidden ? REDACTED : value
     return path === '' ? shown : `${path}=${shown}`
   }

@@ -113,7 +113,7 @@ const runOptionsSchema = closedObject({ skipIdle: v.optional(booleanSchema, true
 
 export function runFor(cluster: WaitTarget, duration: Duration, options: unknown = {}): void {
   rejectWaitInCondition('run')
-  cluster.clock.run(toMilliseconds(duration), parseOptions(runOptionsSchema, options, 'run'))
+  cluster.clock.run(toMilliseconds(duration, 'run'), parseOptions(runOptionsSchema, options, 'run'))
   rejectUnmodelled(cluster)
 }
 

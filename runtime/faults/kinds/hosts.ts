@@ -10,6 +10,7 @@ import {
 } from '#actor-model/options/duration'
 import { HOST_FIELDS } from '#actor-model/options/faults'
 import { durationSchema, gracePeriodSchema } from '#actor-model/options/parse'
+import { expecting } from '#actor-model/options/schema'
 import { UsageError } from '#actor-model/options/usage-error'
 import { parseQuantityValue } from '#api/meta/quantity'
 import { sizeSchema } from '#api/meta/quantity-schema'
@@ -71,7 +72,7 @@ function getGracePeriods({ gracePeriod, criticalPodsGracePeriod }: GracePeriods)
 export type Offset = Duration | `-${Exclude<Duration, number>}`
 const offsetSchema = v.custom<Offset>(
   (value) => (typeof value === 'string' ? isDuration(value.replace(/^-/, '')) : Number.isFinite(value)),
-  ({ received }) => `expected a duration such as 90s or -2m, but got ${received}`,
+  expecting('a duration such as 90s or -2m'),
 )
 export const toOffsetMs = (offset: Offset): number =>
   typeof offset === 'string' && offset.startsWith('-') ? -toMilliseconds(offset.slice(1)) : toMilliseconds(offset)

@@ -119,7 +119,7 @@ test('stale-list serves the past, from which a watch catches up, until compactio
 
 test('invalid faults are rejected', async () => {
   for (const [fault, message] of [
-    [{ kind: 'constructor' }, 'unknown fault kind "constructor"'],
+    [{ kind: 'constructor' }, 'unknown fault kind. Choose from'],
     [{ kind: 'fail-request', resource: 'podz' }, 'unknown resource "podz"'],
     [{ kind: 'fail-request', verb: 'POST' }, 'verb: '],
     [{ kind: 'fail-request', status: 200 }, 'from 400 to 599'],

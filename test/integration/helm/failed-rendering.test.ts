@@ -76,6 +76,6 @@ test('an invalid command line does not quote the value of a stored Secret', () =
 test.each(Object.entries({ loadManifests, loadConfig }))(
   '%s does not quote a credential if "set" is no list',
   async (_, load) => {
-    await expect(load(directory, { set: set as never })).rejects.toThrow('but got "db.password=<redacted>"')
+    await expect(load(directory, { set: set as never })).rejects.toThrow(/set: expected a list .*, but got a string$/)
   },
 )

@@ -471,8 +471,12 @@ test.each<[string, () => unknown, string | RegExp]>([
   ['a synonym', () => cluster.runUntil(holds, { timeout: '1m' } as never), /timeout: unknown field; .*within/],
   ['a synonym of a cluster option', () => createCluster({ workers: 2 } as never), 'did you mean "nodes"?'],
   ['a similar value', () => createCluster({ cni: 'kalico' } as never), 'did you mean "calico"?'],
-  ['a remote value', () => createCluster({ cni: 'weave' } as never), 'unknown value "weave". Choose from'],
-  ['a remote kind of fault', () => cluster.faults.inject({ kind: 'zzyzx' } as never), '"zzyzx". Choose from'],
+  ['a remote value', () => createCluster({ cni: 'weave' } as never), 'unknown value. Choose from'],
+  [
+    'a remote kind of fault',
+    () => cluster.faults.inject({ kind: 'zzyzx' } as never),
+    'unknown fault kind. Choose from',
+  ],
   ['a remote state', () => actor.countEntries('zzyzx'), 'Its states are: off, on.'],
 ])('the advice for %s', (_, call, advice) => {
   expect(call).toThrow(advice)

@@ -102,7 +102,7 @@ test.each([
   ['exitCode: 256', 'exitCode: expected a whole number from 0 to 255, but got 256'],
   ['serves: 80 70000', 'serves: expected a whole number from 1 to 65535, but got 70000'],
   ['serves: 80/healthz=5', 'serves: expected a whole number from 100 to 599, but got 5'],
-  ['memory: -1Ki', 'memory: expected a quantity such as 4Mi or 2Gi, but got "-1Ki"'],
+  ['memory: -1Ki', 'memory: expected a quantity such as 4Mi or 2Gi, but got a string of another form'],
 ])('the annotation entry "%s" is reported and ignored, as no profile could hold it', (entry, error) => {
   expect(listBehaviourAnnotationErrors(`readyAfter: 1s; ${entry}`)).toEqual([error])
   expect(resolveImageBehaviour([], 'a', '', entry)).toEqual(resolveImageBehaviour([], 'a'))

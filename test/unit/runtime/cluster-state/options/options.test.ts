@@ -55,7 +55,7 @@ test.each([
   [{ capacity: { memory: '8GB' } }, 'capacity.memory: expected a quantity such as 4Mi or 2Gi, but got "8GB"'],
   [{ capacity: { cpus: '8' } }, 'capacity.cpus: expected cpu, memory, pods,'],
   [{ capacity: { pods: '1.5' } }, 'capacity: expected whole numbers of pods'],
-  [{ labels: { 'node-1': { 'a b': 'c' } } }, 'labels.node-1.a b: Invalid value: "a b"'],
+  [{ labels: { 'node-1': { 'a b': 'c' } } }, 'labels.node-1.a …: Invalid value: "a b"'],
   [{ latencies: { pairs: { 'node-1': {} } } }, 'latencies.pairs.node-1: expected two hosts'],
   [{ apiOnly: true, serviceCidr: '10.0.0.0/30' }, 'serviceCidr: expected an IPv4 range from /12 to /29'],
   [{ proxySettings: { nodePortAddresses: ['10.0.0.0/33'] } }, 'proxySettings.nodePortAddresses[0]: expected an IPv4'],

@@ -26,6 +26,10 @@ test.each(['', '10', 'ten', '5 m', '3x', 'm'])('rejects "%s" and shows valid exa
   expect(() => toMilliseconds(text)).toThrow(`"${text}" is not a valid duration; use for example 90s`)
 })
 
+test('a longer text may be a password, so the error names only its place and type', () => {
+  expect(() => toMilliseconds('hunter2', 'run')).toThrow(/^run: this string is not a valid duration; use for example/)
+})
+
 test("the simulator's annotation accepts days, and the Go durations of Kubernetes do not", () => {
   expect(parseBehaviourAnnotation('readyAfter: 1d12h; exitAfter: 30d')).toEqual({
     readyAfterMs: 129_600_000,
