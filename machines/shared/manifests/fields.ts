@@ -85,13 +85,10 @@ function checkScalar(context: ManifestParseContext, node: Node, value: unknown, 
   if (type === undefined || (acceptsStringOrNumber && (typeof value === 'string' || typeof value === 'number'))) return
   const actual = typeof value
   if (type === 'integer' ? Number.isInteger(value) : type === actual) return
-  reportWrongType(
-    context,
-    node,
-    schema,
-    path,
-    context.hidesValues ? `a ${actual}` : `the ${actual} ${JSON.stringify(value)}`,
-  )
+  // A number in `env`, or a string in place of `args`, may hold a password. The manifest is refused, so no redactor learns it.
+  const mayBeSecret = /\.(args|command|env|value)\b|^data\b|\bannotations\b/.test(path) && String(value).length > 3
+  const isHidden = context.hidesValues || (mayBeSecret && actual !== 'boolean')
+  reportWrongType(context, node, schema, path, isHidden ? `a ${actual}` : `the ${actual} ${JSON.stringify(value)}`)
 }
 
 function reportWrongType(

@@ -245,7 +245,7 @@ describe('a variable that nothing has substituted', () => {
   })
 
   test('is not blamed for a script in place of a list', () => {
-    expect(describeOutcome(pod('command: "echo ${HOME}"'))).toMatch(/must be an array, not the string "[^"]*" \(/)
+    expect(describeOutcome(pod('command: "echo ${HOME}"'))).toMatch(/must be an array, not a string \(/)
   })
 
   test('is left alone where it is valid', () => {

@@ -98,6 +98,11 @@ test.each([
     /^a\.yaml:8:32: spec\.containers\[0\]\.ports\[0\]\.containerPort: must be an integer, not the string "80"/,
   ],
   [
+    'an unquoted number that may be a password',
+    POD.replace('image: nginx', 'env: [{ name: PASSWORD, value: 482155 }]'),
+    /env\[0\]\.value: must be a string, not a number; put it in quotes/,
+  ],
+  [
     'an unquoted number for text',
     POD.replace('image: nginx', 'env: [{ name: A, value: 3 }]'),
     /spec\.containers\[0\]\.env\[0\]\.value: must be a string, not the number 3; put it in quotes/,
