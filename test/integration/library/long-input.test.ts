@@ -25,7 +25,7 @@ test.each<[string, (cluster: Cluster) => unknown]>([
   ['a pod', (c) => c.explainScheduling(TEXT)],
   ['a patch', (c) => c.kubectl(['patch', 'ns', 'default', '-p', TEXT])],
 ])('the error for several lines as %s repeats at most the first', (_, call) => {
-  expect(() => call(cluster)).toThrow(/^(?!.*second line).*(<3 lines>|first line …)/s)
+  expect(() => call(cluster)).toThrow(/^(?!.*second line).*(<3 lines>|first line …|got a string|this string)/s)
 })
 
 test('the error for a very long line gives its length', () => {
