@@ -21,7 +21,7 @@ export const expecting =
     `expected ${description}, but got ${formatReceived(issue)}`
 
 /** Continues a problem with the name that was probably meant, if any, and the valid names. */
-export function formatChoices(meant: string | undefined, names: readonly string[]): string {
+function formatChoices(meant: string | undefined, names: readonly string[]): string {
   const choices = `Choose from ${names.join(', ')}`
   return meant === undefined ? `. ${choices}` : `; did you mean "${meant}"? ${choices}`
 }

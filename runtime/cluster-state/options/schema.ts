@@ -160,10 +160,13 @@ const yamlOrObject = <T extends object>(kind: string) =>
 
 /** Adds the refusal of another version of XState to a schema, which would only miss a field. */
 const requireXState5 = <T>(schema: v.GenericSchema<T>): v.GenericSchema<T> =>
-  v.lazy((input) => {
-    const version = findOtherXStateVersion(input)
-    return version === undefined ? schema : v.custom<T>(() => false, formatOtherXStateVersion('the machine', version))
-  })
+  v.pipe(
+    v.custom<T>(
+      (input) => findOtherXStateVersion(input) === undefined,
+      ({ input }) => formatOtherXStateVersion('the machine', Number(findOtherXStateVersion(input))),
+    ),
+    schema,
+  )
 
 const machineSchema = requireXState5(
   openObject<AnyStateMachine>({ id: stringSchema, getInitialSnapshot: functionSchema() }),
