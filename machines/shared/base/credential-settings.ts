@@ -34,13 +34,13 @@ const SWITCH_NAME = new RegExp(
 )
 /** A name that ends with one of these describes a credential, or says where it is. */
 const DESCRIBING_NAME = new RegExp(
-  `\\b${toWordPattern(`alg algorithm args arn audience backend bucket claim class dir directory encoding encryption endpoint
-    env expiration expiry file flags format header host image interval issuer kind label lifetime location method mode
+  `\\b${toWordPattern(`alg algorithm alias args arn audience backend bucket claim class dir directory encoder encoding encryption
+    endpoint env expiration expiry file flags format hashers? header host image interval issuer kind label lifetime location method mode
     model mount namespace options opts path pattern policy prefix provider realm ref regex region role scheme scopes?
     server service source store strategy suffix ur[il] user username var version (?<!password.)hash (?<!access.key.|secret.)id`)}$`,
 )
 const OTHER_KEY = new RegExp(
-  `\\b${toWordPattern('cache foreign idempotency kms label lock object partition public publishable routing s site sort topology')} ?key$`,
+  `\\b${toWordPattern('cache foreign idempotency kms label lock object partition public publishable s site sort topology')} ?key$`,
 )
 /** These name a Secret, or are the checksum of one, or are nginx's directives for an upstream server. */
 const REFERRING_NAME =
@@ -53,6 +53,8 @@ export type Certainty = 'certain' | 'possible' | 'none'
 
 export const rateCredentialName = memoize((name: string): Certainty => {
   if (name.length > MAX_NAME_LENGTH || !CREDENTIAL_WORD.test(name) || UPSTREAM_DIRECTIVE.test(name)) return 'none'
+  // A flag such as `--no-password` takes no value.
+  if (name.startsWith('--no-')) return 'none'
   const toWords = (text: string): string => {
     const separated = text.replaceAll(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
     return (separated.match(/[a-z]+/g) ?? []).join(' ').replace(QUALIFIERS, '')

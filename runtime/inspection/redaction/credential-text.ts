@@ -26,7 +26,11 @@ const NAME = new RegExp(String.raw`(?<![\w.-])[\w.-]*?(?:${CREDENTIAL_WORD.sourc
 const SEPARATORS = {
   /** `name: PASSWORD, value: a` in YAML or JSON, and `name="password" value="a"` in XML. */
   pair: /(?:<\/name>)?[\s"'\\,:<]+value\\*["']?[ \t]*[:=>][ \t]*/y,
-  element: /(?<=<[\w.:-]+)>(?:<!\[CDATA\[)?/y,
+  /** `<password>a`, and `<property name="password">a`. */
+  element: /(?:(?<=<[\w.:-]+)|(?<= (?:name|key)=["'][\w.:-]+)["'])>(?:<!\[CDATA\[)?/y,
+  /** A program's literal after a type, or as the default of a variable, as in `env.PASSWORD || 'a'`. */
+  fallback: /(?:["'\])]{0,2} ?(?:\|\|=?|\?\?=?| or)|["']\) ?\{|: ?\w{1,20} =) ?(?=["'])/y,
+  comparison: /["'\])]{0,2} ?[!=]==? ?(?=["'])/y,
   equals: /\\*["']?\]?[ \t]*(?:=>|:=|=(?!=))[ \t]*/y,
   /** Without a space or a quote, a colon mostly belongs to an image or an address. */
   colon: /\\*["'][ \t]*:[ \t]*|[ \t]*:(?:[ \t]+|(?=[\r\n"']))|(?<=\$\{[\w.-]+|[Pp]assword):(?![/:?])-?/y,
@@ -36,7 +40,7 @@ const SEPARATORS = {
 }
 type Separator = keyof typeof SEPARATORS
 
-const QUOTED_VALUE = /'((?:[^'\n]|'')*)'|(\\{0,8}")(.*?)(?<!\\)\2/y
+const QUOTED_VALUE = /'((?:[^'\n]|'')*)'|("{3}|\\{0,8}")(.*?)(?<!\\)\2/y
 /** Ends at a space, at the end of a quotation or an element, or at the next pair of a connection string or a URL. */
 const BARE_VALUE = /(?:(?:Bearer|Basic|Token|ApiKey) +)?(?:(?![;&,][\w .-]{1,40}[=:]|\\{1,8}[n"]|<\/|["'`](?!\w))\S)+/iy
 const CLOSING_PUNCTUATION = /[;,)}\]>]{1,4}$/
@@ -113,7 +117,7 @@ function readValue({ text, name, separator, valueStart, indent }: Mention): Valu
 /** Tells an assignment from a sentence, such as `invalid token: expired` or `the password is wrong`. */
 function isAssignment({ text, name, nameStart, separator, indent }: Mention, value: Value): boolean {
   if (separator === 'colon') return indent !== undefined || matchAt(STARTS_ENTRY, text, nameStart) !== null
-  if (separator !== 'space') return true
+  if (separator !== 'space') return separator !== 'comparison'
   // These are SQL's `PASSWORD 'a'`, and PHP's `define('PASSWORD', 'a')`.
   const isStatement = /^password$/i.test(name) && text[nameStart + name.length] === ' '
   if (value.isQuoted && (isStatement || matchAt(STARTS_DEFINITION, text, nameStart) !== null)) return true

@@ -6,11 +6,17 @@
  */
 
 import { findSimilarName } from '#actor-model/base/nearest'
+import type { ContainerContext } from '#machines/container/container-context'
+import { getClientAddress } from '#machines/container/network/container-requests'
 import { resolveLocally } from '#machines/container/network/resolver'
+import type { NetworkRequest, RequestFinished } from '#machines/container/network/types'
 import { listDnsSearchNames } from '#protocol/dns'
 import { isListedHost, isPublicName } from '#protocol/external-hosts'
 import type { ResolverConfig } from '#protocol/network'
 import type { ApiObject, EndpointSlice, Pod, Service } from '#protocol/objects'
+import type { TraceRecord } from '#runtime/actor-system/observation/trace'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { findPodByKey } from '#runtime/cluster-state/queries/unenforced-policies'
 import { resemblesName } from './lookalikes.ts'
 
 /** The host of a request, in lower case. */
@@ -45,6 +51,28 @@ export function toRequestedHost(
   const isAddress = resolveLocally(host, resolver) !== undefined || host.includes(':') || POD_DOMAIN.test(host)
   const isExternal = isPublicName(host) || searchNames.some((each) => isListedHost(externalHosts, each))
   return isAddress || isExternal ? undefined : { host, searchNames }
+}
+
+/**
+ * Returns the request of a step if it has failed in DNS, and the test has sent it with `kubectl exec` or `kubectl run -i`.
+ * A bare lookup does not count, because its purpose may be to show that a name is unknown.
+ *
+ * @param before The snapshot of the step's actor.
+ */
+export function findUnresolvedRequest(
+  { reader }: Cluster,
+  { event, machine, from }: TraceRecord,
+  before: { readonly context?: unknown } | undefined,
+): NetworkRequest | undefined {
+  if (event.type !== 'request.finished' || machine !== 'container') return undefined
+  if ((event as RequestFinished).result.failure?.hop !== 'dns') return undefined
+  const container = before?.context as ContainerContext
+  for (const { isUserCommand, blocked } of container.shell.processes) {
+    if (blocked?.on !== 'network' || getClientAddress(container, blocked.id) !== from) continue
+    const isAttached = findPodByKey(reader, container.network?.pod)?.spec.containers.some(({ stdinOnce }) => stdinOnce)
+    if ((isUserCommand || isAttached) && blocked.request.payload !== undefined) return blocked.request
+  }
+  return undefined
 }
 
 /** @param listVersions Lists each version of each object of a resource. */

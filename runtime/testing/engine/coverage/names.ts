@@ -44,6 +44,7 @@ import type { RequirementProblem, WarningAdvice, WarningInput } from '../verdict
 import {
   type DnsHistory,
   describeUnknownHost,
+  findUnresolvedRequest,
   hasHostExisted,
   type RequestedHost,
   readDnsHistory,
@@ -169,8 +170,10 @@ export class NameTracker implements QueryListener<Cluster>, NamespaceHistory {
       store = current
     }
     const stopObserving = cluster.clock.addObserver(keepHistory)
-    const stopTracing = cluster.system.observers.trace.subscribe(({ event }) => {
-      if (event.type === 'api.request') this.recordAttempt(event as ApiRequest)
+    const stopTracing = cluster.system.observers.trace.subscribe((record, { before }) => {
+      if (record.event.type === 'api.request') this.recordAttempt(record.event as ApiRequest)
+      const unresolved = findUnresolvedRequest(cluster, record, before)
+      if (unresolved !== undefined) this.onRequestedHost(unresolved.host, unresolved.resolver)
     })
     cluster.queries.listener = this
     this.clusters.push(cluster)

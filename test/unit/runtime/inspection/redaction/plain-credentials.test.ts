@@ -37,6 +37,12 @@ const FILES = [
   'spring.datasource.password=VALUE\nspring.datasource.username=app\n',
   '[database]\nsecret_key = VALUE\n',
   "[database]\npassword = 'VALUE'\n",
+  '[database]\npassword = """VALUE"""\n',
+  "const secret = process.env.JWT_SECRET || 'VALUE'",
+  "const token = env['TOKEN'] ?? 'VALUE'",
+  "ENV['STRIPE_SECRET'] ||= 'VALUE'",
+  'password: <%= ENV.fetch("DB_PASSWORD") { "VALUE" } %>',
+  '<property name="connection.password">VALUE</property>',
   // biome-ignore lint/suspicious/noTemplateCurlyInString: This is Spring's syntax for a default.
   'password: ${DB_PASSWORD:VALUE}\n',
   // biome-ignore lint/suspicious/noTemplateCurlyInString: This is the shell's syntax for a default.
@@ -105,6 +111,9 @@ describe.each(Object.entries(PLACES))('in %j', (_, create) => {
 
 test.each([
   ['STRIPE_KEY', 'VALUE'],
+  ['routing_key', 'VALUE'],
+  ['a.conf', 'if ($http_x_api_key != "VALUE") { return 403; }'],
+  ['a.py', 'API_TOKEN: str = "VALUE"'],
   ['API_KEYS', 'VALUE,VALUE'],
   ['Cookie', 'theme=dark; session=VALUE'],
   ['SENTRY_DSN', 'https://VALUE@sentry.example/1'],
@@ -171,6 +180,12 @@ test.each([
     'checksum/secret': '9f86d081884c7d659a2feaa0c55ad015',
     'nginx.ingress.kubernetes.io/auth-secret': 'logins',
   }),
+  ['a.sh', 'pg_dump --no-password ledger2024'],
+  ['a.js', "if (typeof token === 'string') use(token)"],
+  ['a.py', "PASSWORD_HASHERS = ['hashers.Argon2PasswordHasher']"],
+  ['server.ssl.key-alias', 'tomcat2024'],
+  ['PASSWORD_ENCODER', 'bcrypt12'],
+  ['ROUTING_KEY', 'orders.v2.created'],
   ['a.yaml', 'valueFrom:\n  secretKeyRef:\n    name: db-2\n    key: password\n'],
   ['a.yaml', 'secret:\n  secretName: db-2\nexistingSecret: db-2\npasswordKey: db-password\n'],
   ['a.sh', 'kubectl get secret db-login-2\necho "error: invalid token: expired"\nTOKEN=$(cat /token)\n'],

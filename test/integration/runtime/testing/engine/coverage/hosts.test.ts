@@ -118,3 +118,16 @@ test.each([
   })
   expect(verdict.status).toBe(status)
 })
+
+test.each([
+  ['exec agent -- curl -m 2 http://bookings', 'inconclusive'],
+  ['run client -i --rm --restart=Never --image=busybox -- nc -z -w 2 bookings 80', 'inconclusive'],
+  ['exec agent -- curl -m 2 http://booking', 'passed'],
+  ['exec agent -- curl -m 2 http://stock', 'passed'],
+  ['run client -i --rm --restart=Never --image=busybox -- nslookup bookings', 'passed'],
+])('a test that expects `kubectl %s` to fail is %s', (line, status) => {
+  expect(run((s) => s.assert(s.cluster.kubectl.attempt(line).exitCode !== 0))).toMatchObject({
+    status,
+    inconclusive: status === 'passed' ? [] : [{ message: expect.stringContaining('Did you mean booking?') }],
+  })
+})
