@@ -11,15 +11,11 @@ import { filterRemainingErrors } from './filter.ts'
  */
 export function filterPlainTests(): void {
   for (const name of ['onAfterRetryTask', 'onAfterRunSuite'] as const) {
-    const original: unknown = TestRunner.prototype[name]
-    // Without this check, assertions would silently print Secrets.
-    if (typeof original !== 'function')
-      throw new Error(
-        'kube-orrery cannot redact Secrets in the assertions of this version of Vitest. Install a version that docs/reference/platforms.md lists.',
-      )
-    TestRunner.prototype[name] = function (this: TestRunner, task: RunnerTask, ...rest: unknown[]) {
+    // Vitest calls these methods of any runner that has them. In Vitest 5.0, its own runner lacks the first.
+    const original = TestRunner.prototype[name] as ((...args: unknown[]) => Promise<void>) | undefined
+    TestRunner.prototype[name] = async function (this: TestRunner, task: RunnerTask, ...rest: unknown[]) {
       filterRemainingErrors(task)
-      return original.call(this, task, ...rest)
+      await original?.call(this, task, ...rest)
     }
   }
 }

@@ -4,7 +4,8 @@
  * @module kube-orrery/vitest
  */
 
-import { flushCompileCache } from 'node:module'
+// On an older Node.js, a missing named export would come before the error that names the version.
+import nodeModule from 'node:module'
 import { expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { checkArguments } from '#actor-model/options/arguments'
@@ -56,7 +57,7 @@ enableKubectlFiles()
 enableHelm()
 enableSimulationNotice()
 // The starter's setup file enables the compile cache of Node.js, but vitest ends its workers before they save it.
-flushCompileCache()
+nodeModule.flushCompileCache()
 
 declare module 'vitest' {
   interface Matchers extends ClusterMatchers {}
