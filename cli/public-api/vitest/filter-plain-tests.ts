@@ -10,6 +10,9 @@ import { filterRemainingErrors } from './filter.ts'
  * does not know which of several concurrent tests has called it.
  */
 export function filterPlainTests(): void {
+  // Without this check, assertions would silently print Secrets.
+  if (typeof TestRunner.prototype.onAfterRunSuite !== 'function')
+    throw new Error('kube-orrery cannot redact Secrets in the assertions of this version of Vitest. Install Vitest 5.')
   for (const name of ['onAfterRetryTask', 'onAfterRunSuite'] as const) {
     // Vitest calls these methods of any runner that has them. In Vitest 5.0, its own runner lacks the first.
     const original = TestRunner.prototype[name] as ((...args: unknown[]) => Promise<void>) | undefined

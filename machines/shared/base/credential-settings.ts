@@ -34,10 +34,11 @@ const SWITCH_NAME = new RegExp(
 )
 /** A name that ends with one of these describes a credential, or says where it is. */
 const DESCRIBING_NAME = new RegExp(
-  `\\b${toWordPattern(`alg algorithm alias args arn audience backend bucket claim class dir directory encoder encoding encryption
-    endpoint env expiration expiry file flags format hashers? header host image interval issuer kind label lifetime location method mode
-    model mount namespace options opts path pattern policy prefix provider realm ref regex region role scheme scopes?
-    server service source store strategy suffix ur[il] user username var version (?<!password.)hash (?<!access.key.|secret.)id`)}$`,
+  `\\b${toWordPattern(`alg algorithm alias args arn audience backend bucket claim class dir directory encoder
+    encoding encryption endpoint env expiration expiry file flags format hashers? header host image interval issuer
+    kind label lifetime location method mode model mount namespace options opts path pattern policy prefix provider
+    realm ref regex region role scheme scopes? server service source store strategy suffix ur[il] user username var
+    version (?<!password.)hash (?<!access.key.|secret.)id`)}$`,
 )
 const OTHER_KEY = new RegExp(
   `\\b${toWordPattern('cache foreign idempotency kms label lock object partition public publishable s site sort topology')} ?key$`,

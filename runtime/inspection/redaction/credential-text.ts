@@ -27,7 +27,7 @@ const SEPARATORS = {
   /** `name: PASSWORD, value: a` in YAML or JSON, and `name="password" value="a"` in XML. */
   pair: /(?:<\/name>)?[\s"'\\,:<]+value\\*["']?[ \t]*[:=>][ \t]*/y,
   /** `<password>a`, and `<property name="password">a`. */
-  element: /(?:(?<=<[\w.:-]+)|(?<= (?:name|key)=["'][\w.:-]+)["'])>(?:<!\[CDATA\[)?/y,
+  element: /(?:(?<=<[\w.:-]{1,320})|(?<= (?:name|key)=["'][\w.:-]{1,320})["'])>(?:<!\[CDATA\[)?/y,
   /** A program's literal after a type, or as the default of a variable, as in `env.PASSWORD || 'a'`. */
   fallback: /(?:["'\])]{0,2} ?(?:\|\|=?|\?\?=?| or)|["']\) ?\{|: ?\w{1,20} =) ?(?=["'])/y,
   comparison: /["'\])]{0,2} ?[!=]==? ?(?=["'])/y,

@@ -15,7 +15,7 @@ const PLAIN_VALUE = /^(?:[A-Za-z][a-z]{0,14}|[A-Z]{1,15}|\d{1,15}|\w{1,3})$/
 const SHORT_WORD = /\b\w{1,3}\b/g
 
 /** What stands between a key and its value in a file, a command line or a list. Quotes and line breaks may be escaped. */
-const GAP = String.raw`(?:[\s"'\\:=>,|?){\]+-]|\\[nrt]|\\u003e|(?:<|\\u003c)(?:/name|!\[CDATA\[)?){1,120}`
+const GAP = String.raw`(?:(?<=: ?)\w{1,20}(?= =)|(?<=\) )or|[\s"'\\:=>,|?){\]+-]|\\[nrt]|\\u003e|(?:<|\\u003c)(?:/name|!\[CDATA\[)?){1,120}`
 const KEY_BEFORE = new RegExp(String.raw`(?<=(\\?[\w.-]{0,253}\w)(${GAP}))`, 'y')
 /** The `name` of a variable or a header may follow its `value`. */
 const NAME_AFTER = /[\s"'\\,]{1,120}name[\s"'\\:]{1,9}([\w.-]+)/y

@@ -20,7 +20,13 @@ test('a change to a manifest or a program selects the tests, and their own outpu
   const vitest = await createVitest('test', { root, watch: false, experimental: { recordDependencies: false } })
   onTestFinished(() => vitest.close())
   const inputs = ['k8s/web.yaml', '.helm/templates/_helpers.tpl', 'src/server.ts', 'main.cjs', 'package.json']
-  const others = ['orrery-results/failure.json', 'coverage/.tmp/1.json', 'other.test.ts', 'README.md']
+  const others = [
+    'orrery-results/failure.json',
+    'coverage/.tmp/1.json',
+    '.vitest/json/output.json',
+    'other.test.ts',
+    'README.md',
+  ]
   for (const file of [...inputs, ...others]) {
     // `--changed` fills this list from Git.
     vitest.config.related = [`${vitest.config.root}/${file}`]

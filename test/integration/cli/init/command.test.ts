@@ -385,6 +385,7 @@ test('with only a DaemonSet, there is only the check, and an operated database i
   const database = createObject('postgresql.cnpg.io/v1', 'Cluster', 'db', { spec: { instances: 2 } })
   const project = new Project(directory, [createApp({ kind: 'DaemonSet' }), database])
   expect((await project.initFromManifests()).out).toMatch(/No example test[^]*Cluster db is not tested/)
+  expect(project.has('draw.ts')).toBe(false)
   expect(readProvided(project)).toHaveProperty(['shop/cluster/db'], [])
   expect(await project.runStart()).toBe('passed')
 })

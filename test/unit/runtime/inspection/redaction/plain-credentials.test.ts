@@ -40,6 +40,8 @@ const FILES = [
   '[database]\npassword = """VALUE"""\n',
   "const secret = process.env.JWT_SECRET || 'VALUE'",
   "const token = env['TOKEN'] ?? 'VALUE'",
+  'API_TOKEN: str = "VALUE"',
+  'os.getenv("DB_PASSWORD") or "VALUE"',
   "ENV['STRIPE_SECRET'] ||= 'VALUE'",
   'password: <%= ENV.fetch("DB_PASSWORD") { "VALUE" } %>',
   '<property name="connection.password">VALUE</property>',
@@ -113,7 +115,6 @@ test.each([
   ['STRIPE_KEY', 'VALUE'],
   ['routing_key', 'VALUE'],
   ['a.conf', 'if ($http_x_api_key != "VALUE") { return 403; }'],
-  ['a.py', 'API_TOKEN: str = "VALUE"'],
   ['API_KEYS', 'VALUE,VALUE'],
   ['Cookie', 'theme=dark; session=VALUE'],
   ['SENTRY_DSN', 'https://VALUE@sentry.example/1'],
@@ -220,6 +221,7 @@ test('a word stays visible beside other keys, but not beside that of another cre
 // A pattern that reads the text again from each position would take minutes, and exceed the timeout.
 test.each([
   'pw=',
+  'pw:',
   'pw: "',
   "pw='' ",
   'token ',
