@@ -335,7 +335,7 @@ test.each([
   ['standard input', [APP], ['--manifests', '-'], 'could not read this input again'],
   ['a missing path', [APP], ['--manifests', 'absent'], 'absent: no such file or folder'],
   ['--assume-missing', [APP], ['--assume-missing'], 'is not needed'],
-  ['a name that a config file cannot hold', [createApp({ container: readSecret('a/b') })], [], 'shop/secret/a/b'],
+  ['a name that a config file cannot hold', [createApp({ container: readSecret('a/b') })], [], 'shop/secret/a/…'],
 ])('init stops at %s, and writes nothing', async (_, objects, flags, message) => {
   const project = new Project(directory, objects)
   const { code, err } = await project.initFromManifests(...flags)

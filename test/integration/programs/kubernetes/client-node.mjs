@@ -10,8 +10,10 @@ await new Watch(config).watch(
   `/api/v1/namespaces/${namespace}/configmaps`,
   { resourceVersion: metadata.resourceVersion },
   (type, { data }) => console.log(type, data.term),
-  (error) => console.log('ended', error),
+  (error) => console.log('ended', error?.name),
 )
 const asMergePatch = setHeaderOptions('Content-Type', PatchStrategy.MergePatch)
 await api.patchNamespacedConfigMap({ namespace, name: 'report', body: { data: { term: 'é' } } }, asMergePatch)
 await api.listNamespacedSecret({ namespace }).catch(({ code }) => console.log('secrets', code))
+// The watch ends by itself, but the pod must keep running.
+setInterval(() => {}, 3_600_000)

@@ -96,7 +96,8 @@ describe('the Kubernetes API', () => {
 
   test('serves @kubernetes/client-node', async () => {
     const cluster = await start('client-node')
-    expect(readLines(cluster).sort()).toEqual(['MODIFIED é', 'list report', 'secrets 403'])
+    // The library ends a watch after 30 seconds without data.
+    expect(readLines(cluster).sort()).toEqual(['MODIFIED é', 'ended TimeoutError', 'list report', 'secrets 403'])
     const unready = cluster.fork()
     unready.faults.inject({ kind: 'crash', pods: 'pod/app' })
     unready.runUntil(() => !unready.pod('app').ready)
