@@ -6,7 +6,7 @@ import { runCommand } from '#cli/commands/run'
 import { testCommand } from '#cli/commands/test'
 import { filterText } from '#cli/output/filter'
 import { createCluster } from '#cli/public-api/index'
-import { withFilteredErrors } from '#cli/public-api/vitest/scenario-test'
+import { withFilteredErrors } from '#cli/public-api/vitest/filter'
 import { ObjectRecorder } from '#runtime/inspection/recording/object-recorder'
 import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { listPublicNames } from '#runtime/inspection/redaction/public-names'
@@ -40,14 +40,16 @@ test.each([
   }
 })
 
-test('concurrent vitest cases know their own Secrets, and those of a cluster that was prepared for them', async () => {
+test('concurrent vitest cases know their own Secrets, and those of a cluster that was prepared for them', async ({
+  task,
+}) => {
   booted.fork().kubectl(createSecret('earlier'))
   const prepared = booted.fork()
   prepared.kubectl(createSecret('shared'))
   prepared.kubectl('delete secret db')
   const printed: string[] = []
   const runCase = (value: string) =>
-    withFilteredErrors(async () => {
+    withFilteredErrors(task, async () => {
       runTest(prepared.fork(), ({ cluster }) => cluster.kubectl(createSecret(value)))
       await Promise.resolve()
       printed.push(filterText('earlier shared walrus otter'))
