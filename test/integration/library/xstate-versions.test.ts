@@ -37,7 +37,8 @@ async function runBody(body: Parameters<typeof scenario>[2]): Promise<void> {
 const CALLS: Record<string, (machine: AnyStateMachine) => unknown> = {
   drawStatechart: (machine) => drawStatechart(machine),
   createMachineModel: (machine) => createMachineModel(machine),
-  'model.replay': (machine) => createMachineModel<AnyStateMachine>(createMachine({})).replay(undefined, machine),
+  'model.replay': (machine) =>
+    createMachineModel<AnyStateMachine>(createMachine({})).replay(undefined as never, machine),
   runModel: (machine) => runModel({ machine, setup: () => ({}), events: {}, states: {} }),
   createCoverageRecorder: (machine) => createCoverageRecorder(machine),
   'simulation.spawn': (machine) => createSimulation().spawn(machine),

@@ -60,16 +60,19 @@ export function toRequestedHost(
  * @param before The snapshot of the step's actor.
  */
 export function findUnresolvedRequest(
-  { reader }: Cluster,
-  { event, machine, from }: TraceRecord,
+  cluster: Cluster,
+  record: TraceRecord,
   before: { readonly context?: unknown } | undefined,
 ): NetworkRequest | undefined {
+  const { event, machine, from } = record
   if (event.type !== 'request.finished' || machine !== 'container') return undefined
   if ((event as RequestFinished).result.failure?.hop !== 'dns') return undefined
   const container = before?.context as ContainerContext
   for (const { isUserCommand, blocked } of container.shell.processes) {
     if (blocked?.on !== 'network' || getClientAddress(container, blocked.id) !== from) continue
-    const isAttached = findPodByKey(reader, container.network?.pod)?.spec.containers.some(({ stdinOnce }) => stdinOnce)
+    const isAttached = findPodByKey(cluster.reader, container.network?.pod)?.spec.containers.some(
+      ({ stdinOnce }) => stdinOnce,
+    )
     if ((isUserCommand || isAttached) && blocked.request.payload !== undefined) return blocked.request
   }
   return undefined

@@ -127,7 +127,7 @@ test('reports tracked usage that differs from the sum over the pods', () => {
   ])
 })
 test('reports a rejected pod that has a sandbox or container', () => {
-  const rejection = { reason: 'OutOfcpu', message: '' }
+  const rejection = { reason: 'OutOfcpu', message: '' } as const
   const after = createPodWorkerContext(createPodWorkerInput(makePendingPod(), { rejection }))
   const event = { type: 'x' }
   const [nothingStarted] = POD_WORKER_INVARIANTS

@@ -25,7 +25,7 @@ const createInputs = (overrides: Partial<ContainerStatusInputs> = {}): Container
 })
 const buildFirstStatus = (overrides: Partial<ContainerStatusInputs>) =>
   buildContainerStatuses(createInputs(overrides))[0]
-const error = { c: { reason: 'CrashLoopBackOff', message: 'back-off' } }
+const error = { c: { reason: 'CrashLoopBackOff', message: 'back-off' } } as const
 
 test('a container that was never created is waiting', () => {
   expect(buildFirstStatus({})).toEqual({
