@@ -390,7 +390,13 @@ test('the lines work in vitest', () => {
   const parts = listAllParts(isHelmInstalled())
   const script = `import { test } from 'vitest'\ntest('the script', () => import('./${writeScript()}'))`
   const file = writeTestFile('all.test.ts', [...parts, script])
-  const output = runNode('../node_modules/vitest/vitest.mjs', 'run', file, '--reporter=tap-flat')
+  const output = runNode(
+    '../node_modules/vitest/vitest.mjs',
+    'run',
+    file,
+    '--config=../vitest.config.mts',
+    '--reporter=tap-flat',
+  )
   expect(output).toMatch(/^ok .* scaling: .* cover/m)
   expect(output.match(/^ok (?!.* scaling: |.*# SKIP)/gm)).toHaveLength(countScenarios(parts) + 1)
 })
