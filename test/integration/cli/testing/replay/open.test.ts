@@ -106,7 +106,10 @@ describe('a recording whose steps no longer fit', () => {
     stored.setting.diskTime = 30
     stored.test.flags.warnings = { 'late-crash': 'loud' }
     const result = await runCliCommand(whyCommand(), 'deployment/web', save(stored))
-    expect(result).toMatchObject({ code: 0, err: expect.stringMatching(/cannot run again: .*loud.*recorded time/s) })
+    expect(result).toMatchObject({
+      code: 0,
+      err: expect.stringMatching(/cannot run again: .*late-crash.*unknown value.*recorded time/s),
+    })
   })
 
   test("shows the recorded failure as unconfirmed, and the model's steps in their new places", async () => {
