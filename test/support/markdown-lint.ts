@@ -28,6 +28,8 @@ const CONFIG = {
   'table-column-style': false,
   // A block without a language quotes output.
   'fenced-code-language': false,
+  // Each version in the changelog has the same sections.
+  'no-duplicate-heading': { siblings_only: true },
 }
 
 const findTokens = (tokens: readonly Token[], type: string): Token[] =>
