@@ -5,7 +5,15 @@
  */
 import * as v from 'valibot'
 import { checkArguments } from '#actor-model/options/arguments'
-import { booleanSchema, closedObject, expecting, listOf, openObject, stringSchema } from '#actor-model/options/schema'
+import {
+  booleanSchema,
+  closedObject,
+  expecting,
+  functionSchema,
+  listOf,
+  openObject,
+  stringSchema,
+} from '#actor-model/options/schema'
 import { UsageError } from '#actor-model/options/usage-error'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
@@ -36,11 +44,13 @@ import { loadNamedOrConfiguredManifests } from '../input/configured-manifests.ts
 import { withConfiguredReleases } from '../input/configured-releases.ts'
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
 import { loadTestManifests, toFilePath } from '../input/test-manifests.ts'
+import { type LoadConfigOptions, toTransformedObjects } from '../input/transform.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 import { getOutputRedactor } from '../output/filter.ts'
 import { enableSimulationNotice } from '../testing/real-cluster/simulation-notice.ts'
 
 export { InvalidInputError } from '../common/errors.ts'
+export type { LoadConfigOptions } from '../input/transform.ts'
 export { type LoadProgramOptions, loadProgram } from '../programs/load-program.ts'
 export type { SnapshotInfo, Snapshots } from '../serve/snapshots.ts'
 export {
@@ -73,7 +83,14 @@ const loadOptionsSchema = v.optional(
 )
 const { values, set, apiVersions, enableHelm: helmPermission, allowRemote } = loadOptionsSchema.wrapped.entries
 const configOptionsSchema = v.optional(
-  closedObject({ values, set, apiVersions, enableHelm: helmPermission, allowRemote }),
+  closedObject({
+    values,
+    set,
+    apiVersions,
+    enableHelm: helmPermission,
+    allowRemote,
+    transform: v.optional(functionSchema()),
+  }),
 )
 const reportOptionsSchema = v.optional(closedObject({ title: v.optional(stringSchema) }))
 
@@ -120,7 +137,8 @@ export interface ConfiguredOptions extends ClusterOptions {
  *
  * @param folder The folder of the config file. Its parent folders are not searched.
  * @param loadOptions `values` and `set` are applied after those of the file, as `--values` and `--set` are, and their
- *   paths are relative to the working directory. The others are options of `loadManifests` that a config file cannot set.
+ *   paths are relative to the working directory. `transform` edits the manifests. The others are options of
+ *   `loadManifests` that a config file cannot set.
  * @throws {InvalidInputError} When the folder has no config file, or the file or a manifest is invalid. The message
  *   gives the file and line.
  * @example
@@ -131,7 +149,7 @@ export interface ConfiguredOptions extends ClusterOptions {
  */
 export async function loadConfig(
   folder: string | URL,
-  loadOptions: Pick<HelmOptions, 'values' | 'set' | 'allowRemote' | 'enableHelm' | 'apiVersions'> = {},
+  loadOptions: LoadConfigOptions = {},
 ): Promise<ConfiguredOptions> {
   checkArguments('loadConfig(folder, options)', arguments, [pathSchema, configOptionsSchema])
   try {
@@ -146,7 +164,8 @@ export async function loadConfig(
   }
 }
 
-async function readConfiguredOptions(folder: string, loadOptions: HelmOptions): Promise<ConfiguredOptions> {
+async function readConfiguredOptions(folder: string, loadOptions: LoadConfigOptions): Promise<ConfiguredOptions> {
+  const { transform, ...helmOptions } = loadOptions
   const config = await readConfigInFolder(folder)
   const { namespace, provided } = config.application
   const { warnings } = config.values
@@ -156,15 +175,17 @@ async function readConfiguredOptions(folder: string, loadOptions: HelmOptions): 
     ...(namespace && { namespace }),
     ...(provided && { provided }),
   }
-  const flags = { ...loadOptions, loadedConfig: config, needsWholeChart: true }
+  const flags = { ...helmOptions, loadedConfig: config, needsWholeChart: true }
   const profile = getConfiguredProfile(options)
   const input = loadNamedOrConfiguredManifests(new Map(), profile, flags)
   const { manifests, releasePlans = {} } = withConfiguredReleases(input, profile, flags)
   for (const [key, plan] of Object.entries(releasePlans)) loadedReleases.set(key, toChartRelease(plan))
+  const objects = toTransformedObjects(manifests, namespace, transform)
+  const loadedJson = JSON.stringify(objects)
   const app: ConfiguredOptions & { readonly [CONFIG_ORIGIN]: () => ConfigOrigin } = {
     ...options,
-    ...(manifests.length > 0 && { manifests: manifests.map((manifest) => toLoadedObject(manifest, namespace)) }),
-    [CONFIG_ORIGIN]: () => ({ config, manifests, app }),
+    ...(manifests.length > 0 && { manifests: objects }),
+    [CONFIG_ORIGIN]: () => ({ config, manifests, app, loadOptions, loadedJson }),
   }
   return app
 }

@@ -104,6 +104,11 @@ const createSettingsSchema = (names: readonly ExperimentName[]) =>
     /** The experiments to run. Default: all. `deploy` always runs. */
     experiments: v.optional(createExperimentsSchema(names)),
     /**
+     * The Git branch that you deploy from, such as `origin/main`. With it, `checkTest` tests the upgrade from the merge
+     * base of that branch and `HEAD`. Nothing else reads it. Default: none.
+     */
+    baseRef: v.optional(stringOf('a Git branch, such as "origin/main"', (text) => text !== '')),
+    /**
      * Whether the check may pass even though no workload was tested, or an experiment that you asked for could not be
      * carried out. Default false.
      */
