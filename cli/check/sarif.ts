@@ -1,15 +1,15 @@
 /** The result of a manifest check as SARIF 2.1.0, which code review tools show beside the manifest's lines. */
-import { relative, sep } from 'node:path'
 import { getCauseKey } from '#runtime/manifest-check/change/compare-with-base'
 import { FINDINGS_PAGE, findRule } from '#runtime/manifest-check/rules/index'
 import type { Diagnostic } from '#runtime/testing/engine/verdict'
+import { toRepositoryPath } from '../common/confine.ts'
 import { formatFindingDetails, IMAGE_NOTICE } from './format.ts'
 import { type CheckSection, listSections } from './sections.ts'
 import type { ReportedCheck, ReportedFinding } from './types.ts'
 
 const BASELINE_STATES = { new: 'new', existing: 'unchanged' }
 
-const toUri = (file: string): string => relative('.', file).split(sep).map(encodeURIComponent).join('/')
+const toUri = (file: string): string => toRepositoryPath(file).split('/').map(encodeURIComponent).join('/')
 
 const notify = (level: string, lines: readonly string[]) => ({ level, message: { text: lines.join('\n') } })
 

@@ -1,6 +1,6 @@
 /** Keeps the files that are read inside the folder that the user named. See docs/SECURITY.md. */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
-import { dirname, isAbsolute, join, relative, sep } from 'node:path'
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 
 export const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile()
 
@@ -12,6 +12,19 @@ export function isInside(folder: string, path: string): boolean {
 /** Returns an absolute path as seen from the working directory, for output that others read. Devices are kept. */
 export const toRelativePath = (path: string): string =>
   isAbsolute(path) && !path.startsWith('/dev/') ? relative('.', path) || '.' : path
+
+/**
+ * Returns a path as a code review tool knows it: from the root of the file's Git repository, with forward slashes.
+ * Outside a repository, as in a checkout without Git, the path is relative to the job's workspace or working directory.
+ */
+export function toRepositoryPath(path: string): string {
+  // Git knows a file under its real path, and not under a link to its folder.
+  const file = existsSync(path) ? realpathSync(path) : resolve(path)
+  let root = file
+  while (!existsSync(join(root, '.git')) && root !== dirname(root)) root = dirname(root)
+  const base = existsSync(join(root, '.git')) ? root : (process.env['GITHUB_WORKSPACE'] ?? '.')
+  return relative(base, file).replaceAll(sep, '/') || '.'
+}
 
 /** Returns why a path that was found under `root` must not be read, or undefined if it may be. */
 export function findUnsafeReason(path: string, root: string): string | undefined {

@@ -91,6 +91,23 @@ export const printDocument = (content: string, format: OutputFormat): void => {
   writeStdout(filterDocument(content, format))
 }
 
+/** A message that GitHub shows beside a line of a file. */
+export interface Annotation {
+  readonly level: 'error' | 'warning'
+  /** Relative to the root of the repository. */
+  readonly file: string
+  readonly line: number
+  readonly title: string
+  readonly message: string
+}
+
+/** Prints a workflow command of GitHub Actions, which reads stderr too. A test runner may have JSON or TAP on stdout. */
+export function printAnnotation({ level, file, line, title, message }: Annotation): void {
+  const toProperty = (text: string): string => filterText(text).replaceAll(/[%\r\n:,]/g, encodeURIComponent)
+  const data = filterText(message).replaceAll(/[%\r\n]/g, encodeURIComponent)
+  writeStderr(`::${level} file=${toProperty(file)},line=${line},title=${toProperty(title)}::${data}\n`)
+}
+
 /** A status line on stderr that is overwritten in place. It is shown only on a TTY. */
 export class ProgressLine {
   private shownAt = 0

@@ -14,6 +14,7 @@ import { hasFailedToStart } from '#runtime/manifest-check/baseline/compare'
 import { findExperimentEntry } from '#runtime/manifest-check/experiments/index'
 import { isUpdateRequested } from '../check/baseline/file.ts'
 import { formatSuppressions } from '../check/format.ts'
+import { isGitHubActions, toAnnotations } from '../check/suite/annotations.ts'
 import {
   formatClosingLines,
   formatProblem,
@@ -24,13 +25,13 @@ import {
   type ReportStyle,
 } from '../check/suite/format.ts'
 import { listProblems, type Problem, toRefusalProblems } from '../check/suite/problems.ts'
-import { listOmissibleObjects } from '../check/suite/remainder.ts'
+import { listOmissibleObjects, mayBeNeededToStart, omitConsequences } from '../check/suite/remainder.ts'
 import { listSuiteExperiments, type RefusedRun, runSuite, type SuiteRun } from '../check/suite/run.ts'
 import { CONFIG_ORIGIN, type ConfigOrigin } from '../input/config.ts'
 import { isVerboseRequested } from '../output/assumptions.ts'
 import { filterText, withRedactor } from '../output/filter.ts'
 import { filterError } from '../output/filter-error.ts'
-import { printErrorLine } from '../output/terminal.ts'
+import { printAnnotation, printErrorLine } from '../output/terminal.ts'
 import { keepUserFrames } from './user-frames.ts'
 
 export const CHECK_SUITE_NAME = 'manifest check'
@@ -42,6 +43,8 @@ type CaseOutcome =
   | {
       readonly status: 'failed'
       readonly error: Error
+      /** The problems that are reported here for the first time. Each becomes an annotation in GitHub Actions. */
+      readonly problems: readonly Problem[]
       readonly first?: { readonly name: string; readonly error: Error }
     }
 
@@ -88,8 +91,9 @@ const formatProblems = (problems: readonly Problem[], style: ReportStyle): strin
 
 /** Nothing runs until these errors are corrected, so the report offers no way to suppress them. */
 function judgeRefusal(run: RefusedRun, experiments: readonly ExperimentName[], style: ReportStyle): CaseOutcome[] {
-  const error = createCheckError([...formatProblems(toRefusalProblems(run), style), NOT_STARTED_LINE])
-  return experiments.map((_, i) => (i === 0 ? { status: 'failed', error } : NOT_STARTED))
+  const problems = toRefusalProblems(run)
+  const error = createCheckError([...formatProblems(problems, style), NOT_STARTED_LINE])
+  return experiments.map((_, i) => (i === 0 ? { status: 'failed', error, problems } : NOT_STARTED))
 }
 
 /** A case that has tested nothing is skipped, so that it does not look like a pass. */
@@ -120,9 +124,9 @@ function judgeCases(run: SuiteRun, style: ReportStyle): CaseOutcome[] {
   return experiments.map((experiment): CaseOutcome => {
     const own = problems.filter((problem) => listCases(problem).includes(experiment))
     if (own.length === 0) return judgeQuietCase(run, experiment)
-    if (first !== undefined) return { status: 'failed', error: createCheckError(format(own)), first }
+    if (first !== undefined) return { status: 'failed', error: createCheckError(format(own)), problems: [], first }
     first = { name: getCaseName(experiment), error: createCheckError([...format(problems), ...closingLines]) }
-    return { status: 'failed', error: first.error }
+    return { status: 'failed', error: first.error, problems }
   })
 }
 
@@ -140,7 +144,9 @@ async function runRemainder(
 ): Promise<SuiteRun | undefined> {
   try {
     const run = await runSuite(app, origin, experiments, false, omitted)
-    return 'refusals' in run || hasFailedToStart(run.results, run.settings) ? undefined : run
+    if ('refusals' in run) return undefined
+    if (hasFailedToStart(run.results, run.settings)) return omitted.some(mayBeNeededToStart) ? undefined : run
+    return run.report.coverage.workloads > 0 ? run : undefined
   } catch (error) {
     if (error instanceof UsageError || error instanceof InvalidManifestError) return undefined
     throw error
@@ -160,13 +166,15 @@ function judgeRemainder(blocking: readonly Problem[], run: SuiteRun, style: Repo
   const suppressible = errors
     .filter(({ cause }) => cause === 'hook-failed')
     .flatMap(({ cause, subjects }) => subjects.map(({ object, detail }) => ({ object, cause, detail })))
+  const problems = [...errors, ...omitConsequences(listProblems(run), errors)]
+  const scope = hasFailedToStart(run.results, run.settings) ? 'does not start either' : 'was checked'
   const error = createCheckError([
-    ...formatProblems([...errors, ...listProblems(run)], style),
+    ...formatProblems(problems, style),
     ...formatSuppressions(suppressible, run.origin.config.file),
-    `The application cannot be installed, so nothing can be accepted yet. The rest was checked without ${omitted.join(', ')}.`,
+    `The application cannot be installed, so nothing can be accepted yet. The rest ${scope} without ${omitted.join(', ')}.`,
   ])
   const partial: CaseOutcome = { status: 'skipped', reason: 'it has run on only a part of the application' }
-  return run.experiments.map((_, i) => (i === 0 ? { status: 'failed', error } : partial))
+  return run.experiments.map((_, i) => (i === 0 ? { status: 'failed', error, problems } : partial))
 }
 
 /**
@@ -190,10 +198,11 @@ export function createCheckCases(
   const outcomes = new Map<ExperimentName, CaseOutcome | undefined>()
   let queue = Promise.resolve()
 
+  const getStyle = (): ReportStyle => ({ updateCommand, isVerbose: isVerboseRequested() })
   const judge = async (experiments: readonly ExperimentName[], isUpdate: boolean): Promise<CaseOutcome[]> => {
     try {
       const run = await runSuite(app, origin, experiments, isUpdate)
-      const style = { updateCommand, isVerbose: isVerboseRequested() }
+      const style = getStyle()
       const blocking = listBlockingProblems(run)
       const omitted = listOmissibleObjects(blocking)
       const rest = omitted.length > 0 ? await runRemainder(app, origin, experiments, omitted) : undefined
@@ -202,16 +211,22 @@ export function createCheckCases(
     } catch (thrown) {
       const error = filterError(keepUserFrames(thrown instanceof Error ? thrown : new Error(String(thrown))))
       return experiments.map((_, i) =>
-        i === 0 ? { status: 'failed', error } : { status: 'skipped', reason: 'the check could not run' },
+        i === 0 ? { status: 'failed', error, problems: [] } : { status: 'skipped', reason: 'the check could not run' },
       )
     }
+  }
+  const annotate = (judged: readonly CaseOutcome[]): void => {
+    const problems = judged.flatMap((outcome) => (outcome.status === 'failed' ? outcome.problems : []))
+    for (const each of problems.flatMap((problem) => toAnnotations(problem, origin, getStyle()))) printAnnotation(each)
   }
   const runWaiting = async (isUpdate: boolean): Promise<void> => {
     // This lets the other cases join, if the runner starts them concurrently.
     await setImmediate()
     const experiments = all.filter((name) => waiting.has(name) && !outcomes.has(name))
     if (experiments.length === 0) return
-    const judged = await withRedactor(new SecretRedactor(), () => judge(experiments, isUpdate))
+    const redactor = new SecretRedactor()
+    const judged = await withRedactor(redactor, () => judge(experiments, isUpdate))
+    if (isGitHubActions()) withRedactor(redactor, () => annotate(judged))
     for (const [i, name] of experiments.entries()) outcomes.set(name, judged[i])
   }
   return all.map((experiment) => ({

@@ -3,10 +3,17 @@ import { checkArguments } from '#actor-model/options/arguments'
 import { openObject } from '#actor-model/options/schema'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { MAX_TIMEOUT_MS } from '#runtime/testing/model/test-model'
+import { isGitHubActions } from '../../check/suite/annotations.ts'
 import { CHECK_SUITE_NAME, createCheckCases } from '../check-test.ts'
 
 /** Whether vitest runs with `-u`. */
 const isUpdatingSnapshots = (): boolean => expect.getState().snapshotState.snapshotUpdateState === 'all'
+
+/**
+ * Vitest's reporter `github-actions` skips an error that has no place. These fields give it the test file, and the blank
+ * `frame` keeps the other reporters from printing an excerpt of that file.
+ */
+const placeIn = (file: string) => ({ stacks: [{ method: '', file, line: 1, column: 1 }], frame: ' ' })
 
 /**
  * Declares vitest cases that run the manifest check on every workload of your application: `start`, `reapply`,
@@ -29,6 +36,8 @@ export function checkTest(app: ClusterOptions): void {
         const outcome = await run({ testFile: task.file, selected, isUpdate: isUpdatingSnapshots() })
         if (outcome.status === 'skipped') skip(outcome.reason)
         if (outcome.status !== 'failed') return
+        // A container in a job may have that reporter, but lack the variable that makes the check annotate the manifests.
+        if (outcome.problems.length > 0 && !isGitHubActions()) Object.assign(outcome.error, placeIn(task.file.filepath))
         // Vitest prints only the first of the errors that have the same stack, below the names of all their cases. A JUnit
         // report still has the message of each.
         throw Object.assign(outcome.error, { stack: (outcome.first ?? outcome).error.stack })

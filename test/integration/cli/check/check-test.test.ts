@@ -1,6 +1,6 @@
 /** The cases of `checkTest` without a test runner around them, and the same baseline under `orrery check`. */
-import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
 import { createCheckCases } from '#cli/public-api/check-test'
@@ -19,7 +19,10 @@ const baselineFile = () => join(folder, 'orrery.baseline.yaml')
 beforeEach(() => {
   folder = mkdtempSync(join(directory, 'project-'))
 })
-afterEach(() => void vi.unstubAllEnvs())
+afterEach(() => {
+  vi.unstubAllEnvs()
+  vi.restoreAllMocks()
+})
 
 function writeProject(manifests: readonly object[], check: object = {}, options: object = {}): void {
   writeFileSync(join(folder, 'app.yaml'), manifests.map((each) => JSON.stringify(each)).join('\n---\n'))
@@ -109,6 +112,33 @@ test('the first run has two lines for each cause, with the places of copied mani
   expect(existsSync(baselineFile())).toBe(false)
 })
 
+test('in GitHub Actions, each finding is one annotation, at its path from the root of the repository', async () => {
+  mkdirSync(join(folder, '.git'))
+  folder = join(folder, '100%, tests')
+  mkdirSync(folder)
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { host: 'hunter2-hunter2' } }
+  const spread = [
+    { maxSkew: 1, topologyKey: 'hunter2-hunter2', whenUnsatisfiable: 'ScheduleAnyway', labelSelector: selector },
+  ]
+  const manifests = [...ABRUPT, STRAY_SERVICE, web({ replicas: 1 }, { topologySpreadConstraints: spread }), secret]
+  writeProject(manifests, { experiments: ['rollout'] })
+  vi.stubEnv('GITHUB_ACTIONS', 'true')
+  vi.stubEnv('GITHUB_WORKSPACE', dirname(directory))
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  await runCases()
+  const commands = write.mock.calls.map(([text]) => String(text)).filter((text) => text.startsWith('::'))
+  const file = 'file=100%25%2C tests/app.yaml'
+  expect(commands.map((text) => text.split('::')[1]).sort()).toEqual([
+    `error ${file},line=9,title=kube-orrery%3A selector-mismatch`,
+    `warning ${file},line=1,title=kube-orrery%3A dropped-requests`,
+    `warning ${file},line=11,title=kube-orrery%3A missing-topology`,
+    `warning ${file},line=5,title=kube-orrery%3A dropped-requests`,
+  ])
+  for (const command of commands) expect(command).toMatch(/^.*%0A {2}.* Fix: .*\n$/)
+  expect(commands.join('')).toContain('<redacted>')
+  expect(commands.join('')).not.toContain('hunter2')
+})
+
 test.each([
   ['no reason', {}, 'failed'],
   ['a blank reason', { reason: ' ' }, 'failed'],
@@ -175,6 +205,28 @@ describe('a workload that does not start', () => {
     expect(messages[0]?.match(/(?<=\[)[\w-]+(?= in )/g)).toEqual([cause, 'dropped-requests'])
     expect(messages[0]).toContain(`The rest was checked without ${faulty.kind}/default/`)
     expect(existsSync(baselineFile())).toBe(false)
+  })
+
+  const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' }
+  const autoscaler = object('autoscaling/v2', 'HorizontalPodAutoscaler', { scaleTargetRef, maxReplicas: 0 })
+  const budget = (spec: object) =>
+    object('policy/v1', 'PodDisruptionBudget', { selector: { matchLabels: { app: 'a' } }, ...spec })
+  const listCauses = async () => (await runCases()).messages[0]?.match(/(?<=\[)[\w-]+(?= in )/g)
+  test.each([
+    ['an autoscaler, whose budget blocks only a single replica', [autoscaler, budget({ minAvailable: 1 })]],
+    ['a budget', [budget({ minAvailable: -1 })]],
+    ['a workload, whose Service then selects nothing', [web({ replicas: -1 }), service()]],
+    ['a ConfigMap that no pod reads', [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'Notes' } }]],
+  ])('the rejection of %s hides no finding, and adds none', async (_, faulty) => {
+    writeProject([...ABRUPT.slice(0, 2), ...faulty], { experiments: ['rollout'] })
+    expect((await listCauses())?.filter((cause) => cause !== 'rejected')).toEqual(['dropped-requests'])
+  })
+
+  test('is reported beside a rejected budget, but not if it needs the rejected object', async () => {
+    writeProject([web({ replicas: 1 }, {}, { image: 'busybox', command: ['false'] }), budget({ minAvailable: -1 })])
+    expect(await listCauses()).toEqual(['rejected', 'crash'])
+    writeProject([broken, { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, data: { 'a b': '' } }])
+    expect(await listCauses()).toEqual(['rejected'])
   })
 
   test('a faulty object is reported if there is nothing else to check', async () => {
