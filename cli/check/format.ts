@@ -25,6 +25,10 @@ export const formatObjectLocation = ({ object, file, line }: Finding): string =>
 /** What a printed entry of `check.suppress` has where the user must give a reason. */
 export const REASON_PLACEHOLDER = 'WHY'
 
+/** Whether an entry of `check.suppress` hides an error from `checkTest`. */
+export const hasReason = ({ reason = '' }: { readonly reason?: string | undefined }): boolean =>
+  !['', REASON_PLACEHOLDER].includes(reason.trim())
+
 type SuppressibleError = Pick<Finding, 'object' | 'detail'> & { readonly cause: string | undefined }
 
 /** Returns the line of `check.suppress` that hides one finding, in the language of the config file. */

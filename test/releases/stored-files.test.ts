@@ -1,5 +1,5 @@
 /** What users have stored opens, whole, in every later release. `write.ts` had each release write its own files. */
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
@@ -194,7 +194,13 @@ test.each(readdirSync(beside('baselines')))('the baseline %s is whole, and its e
       'StatefulSet/default/db': { drain: 'until-node-returns' },
     },
   })
-  const { out } = await runCliCommand(checkCommand(), '--config', join(project, 'baseline-config.yaml'), '--json')
+  const check = () => runCliCommand(checkCommand(), '--config', join(project, 'baseline-config.yaml'), '--json')
+  // Release 0.2.0 gave this name to the baseline of every config file.
+  const { code, ...refusal } = await check()
+  expect(code).toBe(2)
+  expect(refusal.out + refusal.err).toMatch(/git mv \S*orrery\.baseline\.yaml\S* \S*baseline-config\.baseline\.yaml/)
+  renameSync(file, join(project, 'baseline-config.baseline.yaml'))
+  const { out } = await check()
   // A later release may have new rules, so the check need not pass.
   const accepted = { object: 'Deployment/default/web', cause: 'missing-topology', detail: 'rack', status: 'existing' }
   expect(JSON.parse(out).findings).toContainEqual(expect.objectContaining(accepted))

@@ -84,7 +84,7 @@ for (const file of fs.readdirSync('data').filter((each) => !each.endsWith('-lock
 process.env.ORRERY_UPDATE = '1'
 orrery(0, 'check --config baseline-config.yaml')
 delete process.env.ORRERY_UPDATE
-fs.copyFileSync('orrery.baseline.yaml', join(import.meta.dirname, 'baselines', `${name}.yaml`))
+fs.copyFileSync('baseline-config.baseline.yaml', join(import.meta.dirname, 'baselines', `${name}.yaml`))
 
 // The class runs in the playground's worker, and the page stores the script that it returns.
 const { Playground }: typeof import('#cli/inspector/playground') = await import(

@@ -1,7 +1,7 @@
-/** Reads and writes `orrery.baseline.yaml`. It is a stored format: see docs/internals/changes.md before you change it. */
+/** Reads and writes a baseline file. It is a stored format: see docs/internals/changes.md before you change it. */
 
 import { lstatSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import * as v from 'valibot'
 import { Document, isSeq, visit } from 'yaml'
 import { mapValues } from '#actor-model/base/collections'
@@ -12,16 +12,18 @@ import { deepEqual } from '#base/collections/equality'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
 import { closedObject, expecting, listOf, mapOf, oneOf, stringOf } from '#base/schema'
 import type { BaselineComparison } from '#runtime/manifest-check/baseline/compare'
-import type { Baseline } from '#runtime/manifest-check/baseline/entries'
+import { type Baseline, EMPTY_BASELINE } from '#runtime/manifest-check/baseline/entries'
+import type { FigureNote } from '#runtime/manifest-check/baseline/figures'
 import { DOWNTIME_EXPERIMENTS, formatDowntime } from '#runtime/manifest-check/downtime/table'
 import type { Downtime } from '#runtime/manifest-check/downtime/types'
-import { findUnsafeReason, toRelativePath } from '../../common/confine.ts'
+import { findUnsafeReason } from '../../common/confine.ts'
 import { InvalidInputError } from '../../common/errors.ts'
 import { readTextFile } from '../../common/text-file.ts'
 import { addVitestDependencies } from '../../common/vitest-dependencies.ts'
 import { findLine } from '../../input/config.ts'
 import { writeUnfilteredFile } from '../../output/files.ts'
 import { registerUntrustedText } from '../../output/filter.ts'
+import { FileLockedError, withFileLock } from '../../output/lock.ts'
 
 const FORMAT = 1
 
@@ -77,8 +79,8 @@ const CONFLICT_MARK = /^(<{7}|={7}|>{7})( |\r?$)/
 /** A conflict as Git leaves it. The group is the first side, which the common ancestor may follow. */
 const CONFLICT = /^<{7}.*\r?\n([^]*?)^(?:\|{7}[^]*?^)?={7}\r?\n[^]*?^>{7}.*(?:\r?\n|$)/gm
 
-export const getBaselinePath = (configFile: string): string =>
-  toRelativePath(join(dirname(configFile), 'orrery.baseline.yaml'))
+/** Another update holds the lock only while it reads and writes the file. */
+const LOCK_WAIT_MS = 10_000
 
 export const isUpdateRequested = (): boolean => process.env['ORRERY_UPDATE'] === '1'
 
@@ -144,17 +146,37 @@ function formatBaseline({ downtime, ...lists }: Baseline): string {
   return document.toString({ lineWidth: 0, flowCollectionPadding: false })
 }
 
-/**
- * Writes the baseline, whose details must be free of Secret values already. A file that says the same is left alone,
- * with its comments. Returns whether the file has changed.
- */
-function writeBaseline(file: string, baseline: Baseline): boolean {
-  const stored = readBaselineText(file) ?? ''
-  const isSettled = stored !== '' && stored.search(CONFLICT) < 0
-  if (isSettled && deepEqual(parseBaseline(file, stored), baseline)) return false
+/** Applies an update to the present file. `text` is absent if the file says the same, so that it keeps its comments. */
+function planUpdate(file: string, update: (stored: Baseline) => Baseline): { baseline: Baseline; text?: string } {
+  const storedText = readBaselineText(file)
+  const stored = storedText === undefined ? undefined : parseBaseline(file, storedText.replaceAll(CONFLICT, '$1'))
+  const baseline = update(stored ?? EMPTY_BASELINE)
+  if (deepEqual(stored, baseline) && storedText?.search(CONFLICT) === -1) return { baseline }
   const text = formatBaseline(baseline)
-  writeUnfilteredFile(file, stored.includes('\r\n') ? text.replaceAll('\n', '\r\n') : text)
-  return true
+  return { baseline, text: storedText?.includes('\r\n') ? text.replaceAll('\n', '\r\n') : text }
+}
+
+/**
+ * Updates the file, which another test file or process may have updated since the check began. The details of the
+ * warnings must be free of Secret values already.
+ */
+function writeBaseline(
+  file: string,
+  update: (stored: Baseline) => Baseline,
+): Pick<BaselineFile, 'baseline' | 'isWritten'> {
+  // An update that changes nothing takes no lock, so it also works in a read-only folder.
+  const planned = planUpdate(file, update)
+  if (planned.text === undefined) return { baseline: planned.baseline, isWritten: false }
+  const write = () => {
+    const { baseline, text } = planUpdate(file, update)
+    if (text !== undefined) writeUnfilteredFile(file, text)
+    return { baseline, isWritten: text !== undefined }
+  }
+  try {
+    return withFileLock(file, write, LOCK_WAIT_MS)
+  } catch (error) {
+    throw error instanceof FileLockedError ? new InvalidInputError(`${file} was not updated: ${error.message}`) : error
+  }
 }
 
 /** The baseline file after a check. */
@@ -169,16 +191,16 @@ export interface BaselineFile {
   readonly vanished: readonly string[]
   /** The experiments that were held to the baseline, but of which it has no results. */
   readonly missing: readonly string[]
+  readonly notes: readonly FigureNote[]
 }
 
 /** Writes the baseline if the comparison has updated it. */
 export function saveBaseline(
   path: string,
   stored: Baseline | undefined,
-  { updated, obsolete = [], vanished = [], experiments = [] }: Partial<BaselineComparison<unknown>> = {},
+  { update, notes = [], obsolete = [], vanished = [], experiments = [] }: Partial<BaselineComparison<unknown>> = {},
 ): BaselineFile {
-  const isWritten = updated !== undefined && writeBaseline(path, updated)
-  const baseline = updated ?? stored
+  const { baseline, isWritten } = update ? writeBaseline(path, update) : { baseline: stored, isWritten: false }
   const missing = experiments.filter((name) => !baseline?.experiments.includes(name))
-  return { path, baseline, isWritten, obsolete: obsolete.length, vanished, missing }
+  return { path, baseline, isWritten, obsolete: obsolete.length, vanished, missing, notes }
 }

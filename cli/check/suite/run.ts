@@ -28,7 +28,9 @@ import { type ConfigOrigin, getConfiguredProfile } from '../../input/config.ts'
 import { withCheckedProvided } from '../../input/configured-manifests.ts'
 import { getOutputRedactor, redactSecrets, registerManifestWithFilter } from '../../output/filter.ts'
 import { printProgressSync } from '../../output/terminal.ts'
-import { type BaselineFile, getBaselinePath, readBaseline, saveBaseline } from '../baseline/file.ts'
+import { type BaselineFile, readBaseline, saveBaseline } from '../baseline/file.ts'
+import { getBaselinePath } from '../baseline/path.ts'
+import { hasReason } from '../format.ts'
 
 const DEFAULT_EXPERIMENTS: readonly ExperimentName[] = [
   'deploy',
@@ -152,7 +154,8 @@ export async function runSuite(
     stored: stored ?? EMPTY_BASELINE,
     experiments,
     isUpdate,
-    objects: manifests.map(getId),
+    objects: [...manifests.map(getId), ...omitted],
+    excuses: settings.suppress.filter(hasReason),
     redact: redactSecrets,
   }
   const batch = createBatch(check, listSelectedExperiments(check.settings))

@@ -14,11 +14,19 @@ import { listUnsupportedCalls } from '#runtime/testing/engine/verdict'
 import { getWorkloadId, type Occurrence, type RunOutcome } from '../change/compare-with-base.ts'
 import { confirmWithOtherSeeds } from '../downtime/confirm.ts'
 import { listLongerOutages, wasAlreadyDown } from '../downtime/growth.ts'
-import { tabulateDowntime } from '../downtime/table.ts'
 import { type BaselineRules, isAboutStart, listOccurrences, skipSuppressedWorkloads } from '../report.ts'
 import type { CheckBatch } from '../steps.ts'
 import type { UntestedObject, Violation } from '../types.ts'
 import { type AcceptedWarning, type Baseline, getWarningKey, replaceExperiments } from './entries.ts'
+import {
+  type ChangedObjects,
+  type Figure,
+  type FigureNote,
+  listFigureNotes,
+  listFigures,
+  tabulateLimits,
+  tabulateUpdate,
+} from './figures.ts'
 import { followRenames } from './renames.ts'
 
 export interface BaselineOptions {
@@ -29,6 +37,10 @@ export interface BaselineOptions {
   readonly isUpdate: boolean
   /** The objects of the manifests, as `Kind/namespace/name`. None of them has been renamed. */
   readonly objects: readonly string[]
+  /** Set if the deployed version is known. Only a workload that it adds can then take the place of one that it removes. */
+  readonly change?: ChangedObjects | undefined
+  /** The entries of `suppress` with which an error no longer fails the check. Default: all. */
+  readonly excuses?: ResolvedCheckSettings['suppress']
   /** Removes Secret values from a finding's `detail`, which a baseline stores and compares in that form. */
   readonly redact: (text: string) => string
 }
@@ -36,8 +48,10 @@ export interface BaselineOptions {
 export interface BaselineComparison<Result> extends BaselineRules {
   /** With the longer outages as violations, and without the new warnings that other seeds do not show. */
   readonly results: Result[]
-  /** Set if the baseline has been updated. The results were then held to this one. */
-  readonly updated: Baseline | undefined
+  /** Set for an update. Applies it to the baseline, whose file may have changed since the check began. */
+  readonly update: ((stored: Baseline) => Baseline) | undefined
+  /** The figures that differ from the stored ones without failing the check. */
+  readonly notes: readonly FigureNote[]
   /** The accepted warnings that these experiments no longer show. */
   readonly obsolete: readonly AcceptedWarning[]
   /** The workloads whose downtime the baseline has, and which no longer exist. */
@@ -100,6 +114,12 @@ function listUntestedObjects(results: readonly RunOutcome[], settings: ResolvedC
   return uniqueBy(untested, (each) => [each.object, each.reason, each.requestsOnly ?? each.experiment].join('\n'))
 }
 
+const listMetObjects = (results: readonly RunOutcome[]): string[] =>
+  results.flatMap(({ workloads, untested, violations }) => [
+    ...workloads,
+    ...[...untested, ...violations].map(({ object }) => object),
+  ])
+
 function tabulateUnserved(results: readonly RunOutcome[]): Baseline['unserved'] {
   const dormant = results
     .flatMap(({ risks = [] }) => risks.filter(({ isDormant }) => isDormant))
@@ -108,16 +128,31 @@ function tabulateUnserved(results: readonly RunOutcome[]): Baseline['unserved'] 
   return Object.fromEntries(rows.map((risks) => [risks[0].object, risks.map(({ cause }) => cause)]))
 }
 
+/** Lists the figures of the selected experiments. */
+function listSelectedFigures(
+  all: readonly RunOutcome[],
+  settings: ResolvedCheckSettings,
+  { stored, experiments, objects, change, excuses = settings.suppress }: BaselineOptions,
+): Figure[] {
+  const results = all.filter(({ job }) => experiments.includes(job.experiment))
+  const errors = listOccurrences(results, { ...settings, suppress: excuses })
+    .active.filter(({ violation }) => violation.severity === 'error')
+    .map(({ run, violation }) => ({ object: getWorkloadId(violation), experiment: run.job.experiment }))
+  return listFigures(stored, results, { existing: [...objects, ...listMetObjects(all)], change, errors })
+}
+
+/** A run that has ended early does not show that a warning is gone, so an update leaves its experiment as it is. */
+function listFinishedExperiments(all: readonly RunOutcome[], { experiments }: BaselineOptions): ExperimentName[] {
+  const isBroken = ({ result }: RunOutcome) => result.failures.length + listUnsupportedCalls(result).length > 0
+  return experiments.filter((name) => !all.some((run) => run.job.experiment === name && isBroken(run)))
+}
+
 function updateBaseline(
   all: readonly RunOutcome[],
   settings: ResolvedCheckSettings,
   options: BaselineOptions,
 ): Baseline {
-  // A run that has ended early does not show that a warning is gone.
-  const isBroken = ({ result }: RunOutcome) => result.failures.length + listUnsupportedCalls(result).length > 0
-  const experiments = options.experiments.filter(
-    (name) => !all.some((run) => run.job.experiment === name && isBroken(run)),
-  )
+  const experiments = listFinishedExperiments(all, options)
   const results = all.filter(({ job }) => experiments.includes(job.experiment))
   const warnings = listOccurrences(results, settings).active.filter(isAcceptable)
   const current: Baseline = {
@@ -130,10 +165,17 @@ function updateBaseline(
       .filter(({ experiment }) => experiments.includes(experiment))
       .map(({ object, experiment }) => ({ object, experiments: [experiment] })),
     unserved: tabulateUnserved(results),
-    downtime: tabulateDowntime(results),
+    downtime: tabulateUpdate(listSelectedFigures(all, settings, { ...options, experiments })),
   }
   const workloads = all.flatMap((run) => run.workloads)
   return replaceExperiments(options.stored, current, workloads)
+}
+
+/** The baseline does not have the name of a paired workload, so its outage says where the figure comes from. */
+function nameOwner(violation: Violation, experiment: ExperimentName, figures: readonly Figure[]): Violation {
+  const { object, message } = violation
+  const owner = figures.find((each) => each.object === object && each.experiment === experiment)?.accepted?.owner
+  return owner === object ? violation : { ...violation, message: `${message}, compared with the vanished ${owner}` }
 }
 
 /** Adds the longer outages to their runs, and removes the new warnings that were only the luck of one seed. */
@@ -143,11 +185,16 @@ function* confirmRegressions<Result extends RunOutcome>(
   settings: ResolvedCheckSettings,
   { stored, experiments }: BaselineOptions,
   isAccepted: BaselineRules['isAccepted'],
+  figures: readonly Figure[],
 ): Task<Result[]> {
   const compared = results.filter(({ job }) =>
     [stored.experiments, experiments].every((each) => each.includes(job.experiment)),
   )
-  const outages = listLongerOutages(stored.downtime, compared)
+  const limits = tabulateLimits(figures)
+  const outages = listLongerOutages(limits, compared).map(({ run, violation }) => ({
+    run,
+    violation: nameOwner(violation, run.job.experiment, figures),
+  }))
   const withOutages = compared.map((run) => ({
     ...run,
     violations: [...run.violations, ...outages.filter((each) => each.run === run).map(({ violation }) => violation)],
@@ -156,7 +203,7 @@ function* confirmRegressions<Result extends RunOutcome>(
   const suspects = listOccurrences(withOutages, settings).active.filter(
     (each) => isOutage(each.violation) || (isAcceptable(each) && !isAccepted(each)),
   )
-  const confirmed = yield* confirmWithOtherSeeds(batch, suspects, stored.downtime)
+  const confirmed = yield* confirmWithOtherSeeds(batch, suspects, limits)
   const refuted = new Set(suspects.filter((each) => !confirmed.includes(each)).map(({ violation }) => violation))
   return results.map((run) => {
     const { violations } = withOutages[compared.indexOf(run)] ?? run
@@ -174,22 +221,30 @@ export function* compareWithBaseline<Result extends RunOutcome>(
   settings: ResolvedCheckSettings,
   given: BaselineOptions,
 ): Task<BaselineComparison<Result>> {
-  const present = results.flatMap(({ workloads, untested, violations }) => [
-    ...workloads,
-    ...[...untested, ...violations].map(({ object }) => object),
-  ])
-  const options = { ...given, stored: followRenames(given.stored, present, given.objects) }
+  const present = listMetObjects(results)
+  const withStored = (stored: Baseline) => ({ ...given, stored: followRenames(stored, present, given.objects) })
+  const options = withStored(given.stored)
   const { experiments } = options
   const hasTestedWorkload = results.some((run) => skipSuppressedWorkloads(run, settings).workloads.length > 0)
   const hasStarted = hasTestedWorkload && !hasFailedToStart(results, settings)
   const isUpdate = options.isUpdate && hasStarted
-  const baseline = isUpdate ? updateBaseline(results, settings, options) : options.stored
+  const update = (stored: Baseline): Baseline => updateBaseline(results, settings, withStored(stored))
+  const baseline = isUpdate ? update(given.stored) : options.stored
+  const figures = listSelectedFigures(results, settings, {
+    ...options,
+    experiments: isUpdate
+      ? listFinishedExperiments(results, options)
+      : experiments.filter((name) => baseline.experiments.includes(name)),
+  })
+  // A paired workload may be an unrelated one, so the downtime of the vanished one excuses none of its warnings.
+  const ownLimits = tabulateLimits(figures.filter(({ object, accepted }) => accepted?.owner === object))
   const listMatchingEntries = createEntryMatcher(baseline, options)
   const isAccepted = (occurrence: Occurrence): boolean =>
     isAcceptable(occurrence) &&
     (listMatchingEntries(occurrence).length > 0 ||
       baseline.unserved?.[occurrence.violation.object]?.includes(occurrence.violation.cause) ||
-      wasAlreadyDown(baseline.downtime, occurrence))
+      wasAlreadyDown(baseline.downtime, occurrence) ||
+      wasAlreadyDown(ownLimits, occurrence))
   const isAcceptedAsUntested = ({ object, experiment, requestsOnly }: UntestedObject): boolean =>
     baseline.untested.some(
       (entry) => entry.object === object && (requestsOnly || entry.experiments.includes(experiment)),
@@ -202,9 +257,10 @@ export function* compareWithBaseline<Result extends RunOutcome>(
   const needsConfirmation = hasStarted && !isUpdate
   return {
     results: needsConfirmation
-      ? yield* confirmRegressions(batch, results, settings, options, isAccepted)
+      ? yield* confirmRegressions(batch, results, settings, options, isAccepted, figures)
       : [...results],
-    updated: isUpdate ? baseline : undefined,
+    update: isUpdate ? update : undefined,
+    notes: hasStarted ? listFigureNotes(figures, isUpdate) : [],
     obsolete: hasStarted ? baseline.warnings.filter(isObsolete) : [],
     vanished: hasStarted ? Object.keys(baseline.downtime).filter((id) => !present.includes(id)) : [],
     experiments,

@@ -18,7 +18,7 @@ export interface AcceptedWarning extends AcceptedObject {
   readonly detail?: string | undefined
 }
 
-/** The content of `orrery.baseline.yaml`. It has no messages, because their numbers and pod names vary. */
+/** The content of a baseline file. It has no messages, because their numbers and pod names vary. */
 export interface Baseline {
   /** The experiments whose results the baseline holds. The others are not compared. */
   readonly experiments: readonly ExperimentName[]

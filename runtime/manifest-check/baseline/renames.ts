@@ -1,6 +1,7 @@
 /**
  * Lets a baseline follow an object whose name has a hash or a version, such as the Job `migrate-1-4-2` or a ConfigMap
  * that kustomize generates. Every release renames such an object, and its accepted warnings are not new for that.
+ * A workload with any other new name keeps only its downtime: see figures.ts.
  */
 
 import type { AcceptedWarning, Baseline } from './entries.ts'

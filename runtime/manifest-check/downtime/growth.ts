@@ -17,7 +17,7 @@ const DISRUPTIONS: Readonly<Record<DowntimeExperiment, string>> = {
   'node-loss': 'after the loss of a node',
 }
 
-function hasGrown(before: Downtime, after: Downtime): boolean {
+export function hasGrown(before: Downtime, after: Downtime): boolean {
   const [from, to] = [toSeconds(before), toSeconds(after)]
   if (from === 0) return to > 0
   return to > GROWTH_FACTOR * from && to - from > GROWTH_SECONDS

@@ -1,8 +1,10 @@
-import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { readBaseline, saveBaseline } from '#cli/check/baseline/file'
-import type { Baseline } from '#runtime/manifest-check/baseline/entries'
+import { type Baseline, EMPTY_BASELINE, replaceExperiments } from '#runtime/manifest-check/baseline/entries'
 import { createTempDirectory } from '#test/support/cli'
 import { skipOnWindows } from '#test/support/prerequisites'
 import { readText } from '#test/support/repository-files'
@@ -43,13 +45,13 @@ function read(text: string, isUpdate = false) {
   return readBaseline(file, isUpdate)
 }
 
-const save = (updated: Baseline) => saveBaseline(file, undefined, { updated }).isWritten
+const save = (updated: Baseline) => saveBaseline(file, undefined, { update: () => updated }).isWritten
 
 beforeEach(() => rmSync(file, { force: true }))
 
 test('the workloads without a Service are written on one line each, and read back', () => {
   const updated = { ...BASELINE, unserved: { 'Deployment/shop/worker': ['dropped-requests', 'no-budget'] } }
-  saveBaseline(file, undefined, { updated })
+  save(updated)
   expect(readFileSync(file, 'utf8')).toContain('unserved:\n  Deployment/shop/worker: [dropped-requests, no-budget]\n')
   expect(readBaseline(file, false)).toEqual(updated)
 })
@@ -110,6 +112,25 @@ describe('an update', () => {
     const baseline = { ...BASELINE, warnings: [{ object: 'Pod/a/b', cause: 'x', detail, experiments: ['deploy'] }] }
     save(baseline)
     expect(readBaseline(file, false)).toEqual(baseline)
+  })
+
+  test('waits for another process, and keeps what that has written since the check began', async () => {
+    const script = `
+      const fs = require('node:fs')
+      const [, file, text] = process.argv
+      fs.writeFileSync(file + '.lock', '')
+      console.log('locked')
+      setTimeout(() => { fs.writeFileSync(file, text); fs.rmSync(file + '.lock') }, 200)`
+    const other = spawn(process.execPath, ['--input-type=commonjs', '-e', script, file, FORMAT_1])
+    await once(other.stdout, 'data')
+    const own = { ...EMPTY_BASELINE, experiments: ['pod-loss'], downtime: { 'StatefulSet/shop/db': { 'pod-loss': 3 } } }
+    saveBaseline(file, undefined, { update: (stored) => replaceExperiments(stored, own, []) })
+    expect(readBaseline(file, false)).toEqual({
+      ...BASELINE,
+      experiments: ['deploy', 'drain', 'pod-loss', 'rollout'],
+      downtime: { 'StatefulSet/shop/db': { drain: 'until-node-returns', 'pod-loss': 3, rollout: 12 } },
+    })
+    expect(existsSync(`${file}.lock`)).toBe(false)
   })
 
   test('leaves a file that says the same alone, with its comments', () => {

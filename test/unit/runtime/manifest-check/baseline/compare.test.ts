@@ -1,9 +1,11 @@
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type CheckSettings, resolveCheckSettings } from '#runtime/cluster/config/check-settings'
 import { type BaselineOptions, compareWithBaseline } from '#runtime/manifest-check/baseline/compare'
 import { type Baseline, EMPTY_BASELINE } from '#runtime/manifest-check/baseline/entries'
 import type { RunOutcome } from '#runtime/manifest-check/change/compare-with-base'
 import { confirmNewWarnings } from '#runtime/manifest-check/change/new-warnings'
+import type { Downtime } from '#runtime/manifest-check/downtime/types'
 import { buildManifestReport } from '#runtime/manifest-check/report'
 import type { CheckHandlers } from '#runtime/manifest-check/steps'
 import type { Violation } from '#runtime/manifest-check/types'
@@ -86,7 +88,8 @@ function judge(first: RunOutcome, { stored, deploy = run('deploy'), settings, re
     }),
   )
   const report = buildManifestReport(comparison.results, resolved, { baseline: comparison })
-  return { ...comparison, report, status: report.status, repeatCount }
+  const updated = comparison.update?.({ ...STORED, ...stored })
+  return { ...comparison, updated, report, status: report.status, repeatCount }
 }
 
 describe('a warning', () => {
@@ -185,6 +188,177 @@ describe('downtime', () => {
   test('is accepted by an update', () => {
     const updated = { downtime: { [WEB]: { drain: 352 } } }
     expect(judge(down(352), { stored, isUpdate: true })).toMatchObject({ status: 'passed', updated })
+  })
+})
+
+type Figures = Readonly<Record<string, Downtime>>
+
+const toId = (name: string): string => (name.includes('/') ? name : `Deployment/default/${name}`)
+const toTable = (figures: Figures, experiment = 'drain') =>
+  Object.fromEntries(Object.entries(figures).map(([name, downtime]) => [toId(name), { [experiment]: downtime }]))
+
+function measure(figures: Figures, violations: Violation[] = [], experiment = 'drain'): RunOutcome {
+  const downtime = Object.entries(figures).map(([name, own]) => ({
+    object: toId(name),
+    total: own,
+    own,
+    isUnavoidable: false,
+  }))
+  return run(experiment, { workloads: downtime.map(({ object }) => object), downtime, violations })
+}
+
+/** Holds a run to a baseline with these figures for its experiment. */
+function judgeFigures(before: Figures, outcome: RunOutcome, { stored, ...setup }: Setup = {}) {
+  const { experiment } = outcome.job
+  const experiments = ['deploy', experiment]
+  return judge(outcome, {
+    deploy: run('deploy', { workloads: outcome.workloads }),
+    experiments,
+    stored: { experiments, downtime: toTable(before, experiment), ...stored },
+    ...setup,
+  })
+}
+
+const anyDowntime = fc.oneof(fc.constantFrom<Downtime>(0, 'until-node-returns'), fc.nat(400))
+const anyFigures = (...names: string[]) => fc.dictionary(fc.constantFrom(...names), anyDowntime, { minKeys: 1 })
+const SEEDED = { seed: 1, numRuns: 200 }
+
+describe('an update of the figures', () => {
+  const error = (name: string) => violation({ object: toId(name), cause: 'update-strategy', severity: 'error' })
+
+  test('keeps those of the workloads with an error, and takes the others', async () => {
+    const row = fc.record({ before: fc.option(anyDowntime), after: anyDowntime, hasError: fc.boolean() })
+    const property = fc.property(fc.dictionary(fc.constantFrom('a', 'b', 'c'), row, { minKeys: 1 }), (rows) => {
+      const entries = Object.entries(rows)
+      const select = (pick: (each: (typeof rows)[string]) => Downtime | null): Figures =>
+        Object.fromEntries(entries.map(([name, each]) => [name, pick(each)]).filter(([, value]) => value !== null))
+      const errors = entries.filter(([, { hasError }]) => hasError).map(([name]) => error(name))
+      const outcome = measure(
+        select(({ after }) => after),
+        errors,
+      )
+      const { updated } = judgeFigures(
+        select(({ before }) => before),
+        outcome,
+        { isUpdate: true },
+      )
+      expect(updated?.downtime).toEqual(toTable(select(({ before, after, hasError }) => (hasError ? before : after))))
+    })
+    await fc.assert(property, SEEDED)
+  })
+
+  test('notes each figure that it raises or withholds', () => {
+    const outcome = measure({ a: 16, b: 15, c: 5, d: 205, e: 9 }, [error('d')])
+    expect(judgeFigures({ a: 15, b: 15, c: 255, d: 0 }, outcome, { isUpdate: true }).notes).toEqual([
+      { kind: 'raised', object: toId('a'), experiment: 'drain', before: 15, after: 16 },
+      { kind: 'withheld', object: toId('d'), experiment: 'drain', before: 0, after: 205 },
+    ])
+  })
+
+  test.each([
+    ['suppressed', {}, 205],
+    ['suppressed by an entry that excuses nothing', { excuses: [] }, 0],
+  ])('with an error that is %s', (_, options, drain) => {
+    const setup = { ...options, isUpdate: true, settings: { suppress: [{ cause: 'update-strategy' }] } }
+    const { updated } = judgeFigures({ web: 0 }, measure({ web: 205 }, [error('web')]), setup)
+    expect(updated?.downtime).toEqual({ [WEB]: { drain } })
+  })
+
+  test.each([
+    ['has an error', measure({ store: 255 }, [error('store')])],
+    ['cannot be measured', run('drain', { workloads: [toId('store')] })],
+  ])('gives the old figure to a renamed workload that %s', (_, outcome) => {
+    expect(judgeFigures({ db: 15 }, outcome, { isUpdate: true }).updated?.downtime).toEqual(toTable({ store: 15 }))
+  })
+
+  test('can be applied to a newer state of the file', () => {
+    const { update } = judgeFigures({ web: 5 }, measure({ web: 9 }), { isUpdate: true })
+    const newer = { ...EMPTY_BASELINE, experiments: ['rollout'], downtime: { [WEB]: { rollout: 3 } } }
+    expect(update?.(newer).downtime).toEqual({ [WEB]: { drain: 9, rollout: 3 } })
+  })
+})
+
+test.each([
+  ['drain', 255, 5, true],
+  ['drain', 'until-node-returns', 5, true],
+  ['drain', 1, 0, true],
+  ['drain', 36, 5, true],
+  ['drain', 35, 5, false],
+  ['drain', 150, 100, false],
+  ['node-loss', 70, 0, false],
+  ['node-loss', 350, 0, true],
+] as const)('whether a figure of %s is far too high: %s → %s is %s', (experiment, before, after, isNoted) => {
+  expect(judgeFigures({ web: before }, measure({ web: after }, [], experiment))).toMatchObject({
+    status: 'passed',
+    notes: isNoted ? [{ kind: 'too-high', before, after }] : [],
+  })
+})
+
+describe('an unknown workload', () => {
+  test('is held to the figure of a vanished one, which its failure names', () => {
+    expect(judgeFigures({ db: 15 }, measure({ store: 255 })).report.findings).toMatchObject([
+      { object: toId('store'), message: expect.stringMatching(/15s → 255s, .* Deployment\/default\/db$/) },
+    ])
+  })
+
+  test('passes if all workloads have only been renamed', async () => {
+    const names = fc.shuffledSubarray(['w', 'x', 'y', 'z'], { minLength: 4 })
+    const property = fc.property(anyFigures('a', 'b', 'c', 'd'), names, (before, newNames) => {
+      const after = Object.fromEntries(Object.values(before).map((downtime, i) => [newNames[i], downtime]))
+      expect(judgeFigures(before, measure(after))).toMatchObject({ status: 'passed', notes: [] })
+    })
+    await fc.assert(property, SEEDED)
+  })
+
+  test('cannot hide a long outage behind other new workloads', async () => {
+    const short = (...names: string[]) => fc.dictionary(fc.constantFrom(...names), fc.nat(100), { minKeys: 1 })
+    const property = fc.property(short('a', 'b', 'c'), short('w', 'y', 'z'), (before, others) => {
+      const { findings } = judgeFigures(before, measure({ ...others, x: 255 })).report
+      expect(findings.map(({ object }) => object)).toContain(toId('x'))
+    })
+    await fc.assert(property, SEEDED)
+  })
+
+  test.each<[string, Figures, Setup]>([
+    ['nothing has vanished', {}, {}],
+    ['the vanished one is of another kind', { 'StatefulSet/default/db': 15 }, {}],
+    ['the other one is still in the manifests', { db: 15 }, { objects: [toId('db')] }],
+    ['an earlier change has removed the other one', { db: 15 }, { change: { removed: [], added: [toId('store')] } }],
+    ['an earlier change has added it', { db: 15 }, { change: { removed: [toId('db')], added: [] } }],
+  ])('passes with a note if %s', (_, before, setup) => {
+    expect(judgeFigures(before, measure({ store: 255 }), setup)).toMatchObject({
+      status: 'passed',
+      notes: [{ kind: 'missing', object: toId('store'), after: 255 }],
+    })
+  })
+
+  test('is paired with one that the same change removes', () => {
+    const change = { removed: [toId('db')], added: [toId('store')] }
+    expect(judgeFigures({ db: 15, old: 300 }, measure({ store: 255 }), { change }).status).toBe('failed')
+  })
+
+  test('is paired only once', () => {
+    const { notes } = judgeFigures({ db: 60 }, measure({ cache: 20, store: 60 }))
+    expect(notes).toMatchObject([{ kind: 'missing', object: toId('cache') }])
+  })
+
+  test('inherits no warning', () => {
+    expect(judgeFigures({ db: 15 }, measure({ web: 15 }, [violation()])).status).toBe('failed')
+  })
+})
+
+test.each([
+  ['multi-attach', 'rollout', 'rollout', 'passed'],
+  ['manual-update', 'rollout', 'rollout', 'passed'],
+  ['dropped-requests', 'rollout', 'rollout', 'failed'],
+  ['multi-attach', 'drain', 'rollout', 'failed'],
+  ['multi-attach', 'drain', 'drain', 'failed'],
+])('with %s accepted in %s, new downtime in %s has %s', (cause, accepted, experiment, status) => {
+  const stored = { warnings: [{ object: WEB, cause, experiments: [accepted] }] }
+  const outcome = measure({ web: 10 }, [violation({ cause: 'single-replica' })], experiment)
+  expect(judgeFigures({ web: 0 }, outcome, { stored })).toMatchObject({
+    status,
+    notes: status === 'passed' ? [{ kind: 'open-ended', before: 0, after: 10 }] : [],
   })
 })
 
