@@ -8,7 +8,7 @@ import { formatExperimentJob, listOccurrences, matchesSuppression } from '#runti
 import { longerOutage } from '#runtime/manifest-check/rules/longer-outage'
 import type { Violation } from '#runtime/manifest-check/types'
 import { addWarnings, type Diagnostic, formatMessage } from '#runtime/testing/engine/verdict'
-import { REASON_PLACEHOLDER } from '../format.ts'
+import { hasReason } from '../format.ts'
 import type { RefusedRun, SuiteRun } from './run.ts'
 
 /** In the order of the report. An update of the baseline accepts the last three. */
@@ -43,11 +43,11 @@ const byLabel = (a: Pick<Problem, 'label'>, b: Pick<Problem, 'label'>): number =
 /** Lists the new violations, and the errors that are suppressed without a reason. */
 function listFailingOccurrences({ results, settings, comparison }: SuiteRun): Occurrence[] {
   const { active, suppressed } = listOccurrences(results, settings)
-  const explained = settings.suppress.filter(({ reason = '' }) => !['', REASON_PLACEHOLDER].includes(reason.trim()))
-  const hasReason = (occurrence: Occurrence): boolean =>
+  const explained = settings.suppress.filter(hasReason)
+  const isExplained = (occurrence: Occurrence): boolean =>
     explained.some((entry) => matchesSuppression(entry, occurrence))
   const unexplained = suppressed
-    .filter((each) => getLabel(each) === 'ERROR' && !hasReason(each))
+    .filter((each) => getLabel(each) === 'ERROR' && !isExplained(each))
     .map(({ run, violation }) => {
       const fix = `${violation.fix} To live with this error, write your reason in its entry of check.suppress.`
       return { run, violation: { ...violation, fix } }

@@ -295,6 +295,16 @@ test('a workload of the baseline that has vanished is named', async () => {
   )
 })
 
+test('an update keeps the downtime of a workload whose error is suppressed without a reason', async () => {
+  const manifests = [web({ replicas: 2, strategy: { type: 'Recreate' } }), service()]
+  writeProject(manifests, { experiments: ['rollout'], suppress: [{ cause: 'update-strategy' }] })
+  const figures = 'downtime:\n  Deployment/default/web:\n    rollout: 0s\n'
+  writeFileSync(baselineFile(), `format: 1\nexperiments: [rollout]\n${figures}`)
+  const { messages } = await runCases({ isUpdate: true })
+  expect(messages[0]).toMatch(/has not accepted this downtime.*\n {2}Deployment\/default\/web: rollout 0s → \d+s$/m)
+  expect(readFileSync(baselineFile(), 'utf8')).toContain(figures)
+})
+
 test('a filtered update keeps the entries of the other cases', async () => {
   writeProject(HEALTHY, { experiments: ['reapply'] })
   const entry = '  - object: Pod/default/gone\n    cause: bare-pod\n    experiments: [deploy]\n'
