@@ -59,8 +59,6 @@ export interface HelmOptions extends InputPermissions {
   readonly renderedCharts?: Map<string, string>
   /** Refuses a chart with an unsafe link instead of skipping the link, so that no test passes on a part of it. @internal */
   readonly needsWholeChart?: boolean
-  /** Whether the charts are those of the config file, which a test installs as releases. @internal */
-  readonly installsReleases?: boolean
 }
 
 export const isChart = (path: string): boolean => path.endsWith('.tgz') || existsSync(join(path, 'Chart.yaml'))
@@ -130,7 +128,7 @@ export function renderChart(
     const key = JSON.stringify([names, digests, set, flags, namespace, release, isUpgrade, settings])
     const output = renderedCharts?.get(key) ?? runHelmTemplate(chart, [...flags, ...valuesFlags], location, options)
     renderedCharts?.set(key, output)
-    const isServerSide = options.installsReleases && tryCall(getHelmVersion)?.major === 4
+    const isServerSide = tryCall(getHelmVersion)?.major === 4
     const facts = { ...(secretValues.length > 0 && { secretValues }), ...(isServerSide && { isServerSide }) }
     return splitOutput(chart, files, output, facts).filter(({ text }) => !isOnlyTest(text))
   }

@@ -57,7 +57,6 @@ export function withConfiguredManifests<Flags extends InputFlags & ConfigFlag>(
     release: flags.release ?? release,
     chartCache: flags.chartCache ?? resolveChartCache(config, flags),
     provided,
-    installsReleases: named.length === 0,
   }
   return { paths: [...named, ...paths], flags: { ...flags, ...configured } }
 }

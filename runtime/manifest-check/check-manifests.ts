@@ -42,6 +42,7 @@ import { explainObjectIds, tryTraceRun } from '#runtime/testing/engine/diagnosti
 import { createLocalBatch } from '#runtime/testing/engine/jobs'
 import { runTaskSync, toTaskFunction } from '#runtime/testing/engine/task'
 import { listUnsupportedCalls } from '#runtime/testing/engine/verdict'
+import { withApplyMethod } from './apply-method.ts'
 import { applyPatch } from './apply-patch.ts'
 import { type AbsentNodes, describeAbsentNodes, isAbsentNode } from './change/absent-nodes.ts'
 import { affectsNoWorkload, listChangedObjects, listUnaffectedWorkloads } from './change/affected-workloads.ts'
@@ -145,7 +146,7 @@ export class ManifestCheck {
     requireCheckableOptions(given)
     // The provided objects are installed with each version of the manifests, and not at the boot.
     const { provided, ...cluster } = given ?? {}
-    const input = readInput(manifests, { cluster, file, namespace, base }, loaded)
+    const input = readInput(manifests, { cluster, file, namespace, base, apply: this.settings.apply }, loaded)
     const environment = prepareEnvironment(input, assumeMissing, provided)
     const { deployed, clusterOptions } = deployVersions(input, environment, this.settings)
     this.assumptions = environment.supplies?.assumptions ?? []
@@ -270,7 +271,7 @@ const NO_SCALE_DOWN = { scaleDownUnneededTime: '8760h', scaleDownUnreadyTime: '8
 /** The first stage: parses every version of the manifests, and chooses a cluster for them. */
 function readInput(
   manifests: Manifests,
-  { cluster, file, namespace, base }: { [Key in keyof CheckManifestsOptions]: CheckManifestsOptions[Key] | undefined },
+  { cluster, file, namespace, base, apply }: { [Key in keyof CheckManifestsOptions]: CheckManifestsOptions[Key] | undefined },
   loaded: LoadedChange,
 ): CheckInput {
   // This cluster is never booted. It only supplies the schemas and the resolved options.
@@ -288,7 +289,13 @@ function readInput(
     ...(isAutoscaled(parser) && { autoscalerSettings: { ...cluster?.autoscalerSettings, ...NO_SCALE_DOWN } }),
     images: [BROKEN_IMAGE, ...parser.options.images, FALLBACK_PROFILE],
   }
-  return { installed, upgraded, base: previous && { ...previous, needs }, clusterOptions }
+  const next = upgraded ?? installed
+  return {
+    installed: withApplyMethod(installed, { apply }),
+    upgraded: upgraded && withApplyMethod(upgraded, { apply }),
+    base: previous && { ...previous, manifests: withApplyMethod(previous.manifests, { apply }, next), needs },
+    clusterOptions,
+  }
 }
 
 /** What both versions are deployed to. */

@@ -1,14 +1,13 @@
 /** Installs the manifests under test. Every experiment starts from a fork (a copy) of the resulting cluster. */
 
 import { toMilliseconds } from '#actor-model/options/duration'
-import { findResourceByKind } from '#api/schema/schema'
-import { validateApplyConfiguration } from '#machines/control-plane/kube-apiserver/managed-fields/validate'
 import { isHook, listInstalledManifests } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import type { ApiObject, Deployment, Pod } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { KubectlError } from '#runtime/cluster/commands/kubectl-result'
 import type { ResolvedCheckSettings } from '#runtime/cluster/config/check-settings'
+import { ManifestRejectedError } from '#runtime/cluster/install/apply-objects'
 import { HookFailedError } from '#runtime/cluster/install/hooks'
 import { installManifests } from '#runtime/cluster/install/install'
 import { awaitReadiness, listWorkloads } from '#runtime/cluster/waits/readiness'
@@ -17,6 +16,7 @@ import { getId, selectsPod } from '#runtime/cluster-state/queries/pod-templates'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
 import { flattenManifestLists } from '#runtime/cluster-state/topology/dump'
 import { runTest, type TestRun } from '#runtime/testing/engine/run'
+import { adviseOnApplyMethod } from './apply-method.ts'
 import type { SuppliedPlaceholders } from './change/base-evidence.ts'
 import { MANIFEST_CHECK } from './front-end.ts'
 import { Connectivity } from './observation/connectivity.ts'
@@ -78,15 +78,6 @@ export const runCheckScript = (cluster: Cluster, script: (test: TestRun) => void
 export type ShouldStopWaiting = (cluster: Cluster, workload: Workload) => boolean
 
 /**
- * Whether Helm 4's server-side apply refuses an object that kubectl accepts, such as one with a repeated variable. The
- * check installs no release, but sends such an object as Helm does, so that it fails where a test would.
- */
-function isRefusedByHelm({ reader }: Cluster, { source, object }: LocatedManifest): boolean {
-  const resource = source?.isServerSide && findResourceByKind(reader.profile, object.apiVersion, object.kind)
-  return resource ? validateApplyConfiguration(resource.schema, object).length > 0 : false
-}
-
-/**
  * Installs the manifests, waits until they are ready, and finds out which requests succeed.
  *
  * @throws {KubectlError} When the API server rejects an object.
@@ -105,13 +96,16 @@ export function deployApplication(
   let outcome = NOTHING_DEPLOYED
   const { error } = runCheckScript(cluster, () => {
     cluster.assumedWrites.expect(manifests, { onlyHooks: true })
-    const sent = manifests.map((each) => (isRefusedByHelm(cluster, each) ? { ...each, serverSide: true } : each))
-    const failedHooks = catchFailedHook(cluster, () => installManifests(cluster, sent, options))
+    const failedHooks = catchFailedHook(cluster, () => installManifests(cluster, manifests, options))
     // Only the stored objects are known to be valid.
     const stored = objects.flatMap((object) => findStored(cluster, object) ?? [])
     timeoutMs = Math.max(timeoutMs, getProbeTimeoutMs(stored) + launchMs)
     outcome = awaitDeployment(cluster, preExisting, manifests, timeoutMs, failedHooks, shouldStopWaiting)
   })
+  if (error instanceof ManifestRejectedError) {
+    const advice = error.rejections.flatMap(({ object }) => adviseOnApplyMethod(cluster, manifests, object) ?? [])
+    for (const line of new Set(advice)) error.addAdvice(line)
+  }
   if (error instanceof KubectlError) throw error
   return { ...options, cluster, manifests, objects, preExisting, settings, timeoutMs, ...outcome, error }
 }

@@ -73,7 +73,7 @@ function renderRelease({ root, path }: RepositoryPath, release: Release, { profi
     path,
     root,
     profile,
-    { ...options, release: name, namespace, values: [], set, installsReleases: false },
+    { ...options, release: name, namespace, values: [], set },
     settings,
   )
   return texts.map((text): ManifestText => ({ ...text, namespace }))

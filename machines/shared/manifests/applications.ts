@@ -1,5 +1,6 @@
 /** What loading has made of the Flux and Argo CD objects in an input. Annotations carry it to the check. */
 import type { ApiObject } from '#protocol/objects'
+import { hasSyncOption } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'
 import { getManifestId } from './source-position.ts'
 
@@ -54,4 +55,40 @@ export function isForcedByApplication(manifest: LocatedManifest, input: readonly
     | (ApiObject & { readonly spec?: { readonly force?: boolean } })
     | undefined
   return application?.kind === 'Kustomization' && application.spec?.force === true
+}
+
+/** How a tool updates an object: with client-side apply, with server-side apply, or as `kubectl replace` does. */
+export type ApplyMethod = 'client' | 'server' | 'replace'
+
+interface ApplySettings {
+  readonly syncPolicy?: { readonly syncOptions?: unknown }
+  readonly install?: { readonly serverSideApply?: boolean }
+  readonly upgrade?: { readonly serverSideApply?: string }
+}
+
+/** Follows `applyObject` and `shouldUseServerSideApply` in Argo CD's gitops-engine. */
+function getArgoMethod({ metadata }: ApiObject, { syncPolicy }: ApplySettings): ApplyMethod {
+  const shared = [syncPolicy?.syncOptions].flat()
+  const isSet = (option: string): boolean => shared.includes(option) || hasSyncOption(metadata.annotations, option)
+  if (isSet('Replace=true')) return 'replace'
+  const isDisabled = hasSyncOption(metadata.annotations, 'ServerSideApply=false')
+  return isSet('ServerSideApply=true') && !isDisabled ? 'server' : 'client'
+}
+
+/** By default, the upgrade of a HelmRelease keeps the method of its installation. */
+function getHelmReleaseMethod({ install, upgrade }: ApplySettings): ApplyMethod {
+  if (upgrade?.serverSideApply === 'enabled') return 'server'
+  return upgrade?.serverSideApply === 'disabled' || install?.serverSideApply === false ? 'client' : 'server'
+}
+
+/** Returns a function that gives the method of the tool that installs an object of `input`. The default tool is kubectl. */
+export function createApplyMethodFinder(input: readonly LocatedManifest[]): (manifest: LocatedManifest) => ApplyMethod {
+  const objects = new Map(input.map((each) => [getManifestId(each), each.object]))
+  return ({ object, source }) => {
+    const id = source?.application
+    if (id === undefined) return source?.isServerSide ? 'server' : 'client'
+    const settings = (objects.get(id) as { readonly spec?: ApplySettings } | undefined)?.spec ?? {}
+    if (id.startsWith('Application/')) return getArgoMethod(object, settings)
+    return id.startsWith('HelmRelease/') ? getHelmReleaseMethod(settings) : 'server'
+  }
 }

@@ -118,8 +118,11 @@ function createPlaceholder(
   // of `local-path` is known to refuse a shared claim.
   const isLocal = name === 'local-path' || (HOST_PATH_CLASSES.includes(name) && !isShared)
   const provisioner = kind === 'StorageClass' && isLocal && { provisioner: 'rancher.io/local-path' }
+  // A directory has no size of its own, so none of these classes can enlarge a claim.
+  const isDirectory = kind === 'StorageClass' && (isLocal || HOST_PATH_CLASSES.includes(name))
+  const expansion = isDirectory && { allowVolumeExpansion: false }
   return addKeys(
-    { resource, object: { ...fields, ...binding, ...provisioner, ...(spec && { spec }), kind, metadata } },
+    { resource, object: { ...fields, ...binding, ...provisioner, ...expansion, ...(spec && { spec }), kind, metadata } },
     keys,
   )
 }

@@ -120,6 +120,12 @@ const createSettingsSchema = (names: readonly ExperimentName[]) =>
      * version also has fail the check. Default false.
      */
     failOnExisting: v.optional(booleanSchema, false),
+    /**
+     * Whether your manifests are deployed with client-side or server-side apply, which accept different changes. Default:
+     * `'server'` for a chart with Helm 4, for Flux, and for Argo CD with `ServerSideApply=true`, and otherwise
+     * `'client'`. Set `'client'` for a release that Helm 3 has installed, because Helm 4 keeps its method.
+     */
+    apply: v.optional(oneOf(['client', 'server'])),
     /** The findings to hide. Default: none. */
     suppress: v.optional(listOf<Suppression, Suppression>(createSuppressionSchema(names)), []),
     /**

@@ -19,7 +19,7 @@ import { type InstallTarget, runCommand, waitUntil } from './target.ts'
 export class ManifestRejectedError extends KubectlError {
   override name = 'ManifestRejectedError'
   /** A line per problem that names the object, with its file and line where they are known. */
-  readonly problems: readonly string[]
+  problems: readonly string[]
   /** The error of each object that was not applied. `object` is `Kind/namespace/name`. */
   readonly rejections: readonly (KubectlFailure & { readonly object: string })[]
   /** Whether a rejected object has a `resourceVersion` or `uid`, as the output of `kubectl get` does. */
@@ -41,6 +41,12 @@ export class ManifestRejectedError extends KubectlError {
     const [heading, ...lines] = formatCommandFailure('kubectl apply', summary).split('\n')
     const missing = describeAdmissionNeeds(cluster, rejections, manifests).map((line) => `  ${line}`)
     this.message = redactor.redactText([heading, ...missing, ...lines].join('\n'))
+  }
+
+  /** Adds a line to the problems and to the message. */
+  addAdvice(line: string): void {
+    this.problems = [...this.problems, line]
+    this.message += `\n  ${line}`
   }
 }
 
@@ -76,6 +82,14 @@ export const WEBHOOK_CONFIGURATIONS = [
   'validatingwebhookconfigurations.admissionregistration.k8s.io',
 ]
 
+/** Returns what the command `apply` gets of a manifest. A recording holds it, so it has no source. */
+export const toAppliedObject = ({ resource, object, serverSide, helmMetadata }: ManifestObject): ManifestObject => ({
+  resource,
+  object,
+  ...((serverSide || exceedsAnnotationLimit({ resource, object })) && { serverSide: true }),
+  ...(helmMetadata && { helmMetadata }),
+})
+
 /**
  * Applies `manifests`, which are a part of `input`, with the Secrets that operators would make of them. It retries the
  * objects that fail only because a webhook of that input has not started yet.
@@ -92,12 +106,7 @@ export function applyObjects(
   let deadlineMs: number | undefined
   let pending = addGeneratedSecrets(cluster, manifests, input)
   while (pending.length > 0) {
-    const objects = pending.map(({ resource, object, serverSide, helmMetadata }) => ({
-      resource,
-      object,
-      ...((serverSide || exceedsAnnotationLimit({ resource, object })) && { serverSide: true }),
-      ...(helmMetadata && { helmMetadata }),
-    }))
+    const objects = pending.map(toAppliedObject)
     const secretValues = [...new Set(pending.flatMap(({ source }) => source?.secretValues ?? []))]
     const command = { command: 'apply', objects, ...(secretValues.length > 0 && { secretValues }) } as const
     const result = runCommand(cluster, command, within)

@@ -12,6 +12,7 @@ import { getSyncWave, hasSyncOption, isHook, isSyncedByArgo, listHooks } from '#
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
 import type { ApiObject, Job } from '#protocol/objects'
+import { toAppliedObject } from '#runtime/cluster/install/apply-objects'
 import { executeHooks, executeStageHooks } from '#runtime/cluster/install/hooks'
 import { installManifests } from '#runtime/cluster/install/install'
 import { listUnusedManifests, pruneObjects } from '#runtime/cluster/install/prune'
@@ -94,10 +95,9 @@ function deleteForRecreation(run: ExperimentRun, manifests: readonly LocatedMani
   const changed = listChangedObjects(run.deployed.manifests, input)
   const forced = input.filter((each) => changed.includes(each.object) && isForcedByApplication(each, input))
   const marked = [...objects.filter(mayBeRecreated).map(getId), ...forced.map(getManifestId)]
-  for (const { resource, object } of manifests.filter(
-    (each) => !isHook(each) && marked.includes(getManifestId(each)),
-  )) {
-    const { status } = run.cluster.kubectl.runner.attempt({ command: 'apply', objects: [{ resource, object }] })
+  for (const manifest of manifests.filter((each) => !isHook(each) && marked.includes(getManifestId(each)))) {
+    const { resource, object } = manifest
+    const { status } = run.cluster.kubectl.runner.attempt({ command: 'apply', objects: [toAppliedObject(manifest)] })
     if (status?.reason !== 'Invalid') continue
     run.facts.push({ type: 'replacement', object, message: status.message ?? '', isRollback })
     pruneObjects(run.cluster, [{ resource, object }])

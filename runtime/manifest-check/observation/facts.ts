@@ -103,6 +103,8 @@ interface FactFields {
     readonly message: string
     /** The paths of the fields for which it was rejected. */
     readonly fields: readonly string[]
+    /** Names the setting `check.apply`, if the other method of applying the object is accepted. */
+    readonly methodAdvice?: string | undefined
     readonly isRollback: boolean
   }
   /** The cluster just after all manifests were applied over an existing installation. */

@@ -158,7 +158,7 @@ function listBlockedOperations(observation: Observation): Harm[] {
           ...common,
           object,
           message,
-          evidence: [fact.message],
+          evidence: [fact.message, ...(fact.methodAdvice ? [fact.methodAdvice] : [])],
           fields: fact.fields,
           isRollback,
         }

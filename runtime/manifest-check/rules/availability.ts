@@ -53,6 +53,7 @@ import {
   addReadinessProbe,
   addReplica,
   extendGracePeriod,
+  adviseOnOwnVolumes,
   isRecreated,
   patchPodSpec,
   useSurgeOnly,
@@ -104,11 +105,10 @@ const REPLICATION_ADVICE =
   "Set up the application's own replication, usually with three members, or suppress this warning. Only raising replicas would give each pod separate data."
 
 /** Replaces any advice to run a further pod, which would write to the same files as the others. */
-function adviseOnExclusiveClaim(cluster: ClusterView, workload: Workload): string | undefined {
+function adviseOnExclusiveClaim(observation: Observation, cluster: ClusterView, workload: Workload): string | undefined {
   const claim = listExclusiveVolumes(cluster, workload)[0]?.persistentVolumeClaim?.claimName
   if (claim === undefined) return undefined
-  const strategy = workload.object.kind === 'Deployment' ? ' with the Recreate strategy' : ''
-  return `Give each pod a volume of its own, or run one replica${strategy}. The pods share the claim ${claim}, and two that run at once can corrupt its files.`
+  return `${adviseOnOwnVolumes(observation, workload)} The pods share the claim ${claim}, and two that run at once can corrupt its files.`
 }
 
 function adviseOnSingleReplica(cluster: ClusterView, workload: Workload): string | undefined {
@@ -132,7 +132,7 @@ export const singleReplica = defineRule({
         // if its autoscaler scales it down to one pod while it is idle.
         const losesIdlePod = observation.job.experiment === 'pod-loss' && getFewestReplicas(cluster, target) === 1
         if (hasSeveralReplicas && !losesIdlePod) return []
-        const claimAdvice = adviseOnExclusiveClaim(cluster, target)
+        const claimAdvice = adviseOnExclusiveClaim(observation, cluster, target)
         const isLimitedByClaim = !hasSeveralReplicas && claimAdvice !== undefined
         if (isLimitedByClaim || !expectsHighAvailability(observation, target)) {
           const reason = isLimitedByClaim ? 'its claim allows only one replica' : 'it has one replica'
@@ -163,7 +163,7 @@ export const unsafeUpdateStrategy = defineRule({
       .filter(({ harm }) => hasNewTemplate(harm.history))
       .flatMap((downtime) => {
         const { target } = downtime
-        const fix = adviseOnExclusiveClaim(observation.after, target)
+        const fix = adviseOnExclusiveClaim(observation, observation.after, target)
         if (getDesiredReplicas(target) > 1) return { ...downtime, fix }
         // One replica stays up in a rolling update too, if the new pod may start beside the old one.
         const rolls = (target.object as Deployment).spec.strategy?.type === 'RollingUpdate'
@@ -415,7 +415,7 @@ function findLostEntryRequests(observation: ObservationWithHarms) {
       // Without the name, a report can join the workloads that need the same change.
       const advice =
         first.route?.targetState === 'adding'
-          ? (adviseOnExclusiveClaim(after, workload)?.slice(0, -1) ?? describeUnusedPods(first.route, namespace))
+          ? (adviseOnExclusiveClaim(observation, after, workload)?.slice(0, -1) ?? describeUnusedPods(first.route, namespace))
           : describePreStopProblem('the workload', getTemplatePod(workload.object), first.route)
       return {
         property: 'no-failed-requests' as const,

@@ -52,7 +52,7 @@ function describeNextRun(hook: LocatedManifest): string | undefined {
   if (isArgoHook(hook)) return runsToCompletion(hook) ? `the next sync with the same hook name ${applied}` : undefined
   const created = 'a later upgrade with the same hook name fails in Helm 3 with "already exists"'
   if (runsToCompletion(hook)) return `${created}. Helm 4 ${applied}`
-  return hook.source?.isServerSide ? undefined : created
+  return hook.serverSide ? undefined : created
 }
 
 export const leftoverHook = defineRule({

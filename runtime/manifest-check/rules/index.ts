@@ -7,6 +7,7 @@ import * as changes from './changes.ts'
 import * as configuration from './configuration.ts'
 import * as containers from './containers.ts'
 import * as delivery from './delivery.ts'
+import { droppedPort } from './dropped-port.ts'
 import { longerOutage } from './longer-outage.ts'
 import { missingTopology } from './missing-topology.ts'
 import * as network from './network.ts'
@@ -53,7 +54,7 @@ export const RULE_GROUPS = {
     wrongPassword,
   }),
   'Names and selectors that lead nowhere': listRules(references),
-  'Changes and upgrades': listRules({ ...changes, ...upgrade, longerOutage }),
+  'Changes and upgrades': listRules({ ...changes, ...upgrade, droppedPort, longerOutage }),
 }
 
 export const RULES = Object.values(RULE_GROUPS).flat()

@@ -12,6 +12,8 @@ import { listProbedPorts } from '#runtime/cluster-state/queries/ports'
 import { isUndeclaredPort } from '#runtime/cluster-state/queries/undeclared-ports'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
 import { suggestPauseSeconds } from '#runtime/inspection/explanations/route-delays'
+import { usesServerSideApply } from '../apply-method.ts'
+import { getInput, type Observation } from '../observation/observation.ts'
 import type { SuggestedPatch } from '../observation/types.ts'
 import {
   type ClusterView,
@@ -52,15 +54,24 @@ export const useSurgeOnly = (workload: Workload, cluster: ClusterView): Suggeste
     },
   )
 
-export const useRecreate = (workload: Workload): SuggestedPatch[] =>
-  patchSpec(
-    workload,
-    isDeployment(workload),
-    'Set strategy.type: Recreate, so that the old pod releases the volume first.',
-    {
-      strategy: { type: 'Recreate', rollingUpdate: null },
-    },
-  )
+/**
+ * Returns the strategy that stops the old pod of a Deployment first. Server-side apply refuses a change to Recreate,
+ * because it keeps the `rollingUpdate` that the API server has filled in.
+ */
+export function suggestStopFirst(observation: Observation, workload: Workload) {
+  const isServerSide = usesServerSideApply(getInput(observation).manifests, workload.id)
+  if (isServerSide && isDeployment(workload) && !isRecreated(workload))
+    return { name: 'maxSurge: 0 and maxUnavailable: 1', patches: disableSurge(workload) }
+  const description = 'Set strategy.type: Recreate, so that the old pod releases the volume first.'
+  const spec = { strategy: { type: 'Recreate', rollingUpdate: null } }
+  return { name: 'the Recreate strategy', patches: patchSpec(workload, isDeployment(workload), description, spec) }
+}
+
+/** Advises against several pods on a claim that only one node can mount. */
+export function adviseOnOwnVolumes(observation: Observation, workload: Workload): string {
+  const strategy = isDeployment(workload) ? ` with ${suggestStopFirst(observation, workload).name}` : ''
+  return `Give each pod a volume of its own, or run one replica${strategy}.`
+}
 
 export const isRecreated = ({ object }: Workload): boolean =>
   object.kind === 'Deployment' && (object as Deployment).spec.strategy?.type === 'Recreate'

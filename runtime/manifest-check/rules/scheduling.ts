@@ -21,8 +21,8 @@ import {
 } from '../queries/objects.ts'
 import { hasDependents } from '../queries/selectors.ts'
 import { findSharedClaim, listExclusiveVolumes } from '../queries/volumes.ts'
-import { disableSurge, useRecreate } from './patches.ts'
-import { type Detection, defineRule, listHarmOf, type ObservationWithHarms } from './rule.ts'
+import { adviseOnOwnVolumes, disableSurge, suggestStopFirst } from './patches.ts'
+import { type Detection, defineRule, listHarmOf, type ObservationWithHarms, type RulePatch } from './rule.ts'
 import {
   CAPACITY_ASSUMPTION,
   findNodeAssumption,
@@ -112,7 +112,7 @@ const findReplicasOnOneClaim = (observation: ObservationWithHarms): Detection[] 
     return {
       harm,
       message: `${harm.message}, because they share the claim ${claim}, which only one node can mount`,
-      fix: `Give each pod a volume of its own, or run one replica${workload.object.kind === 'Deployment' ? ' with the Recreate strategy' : ''}. Make the claim ${claim} ReadWriteMany only if the pods can share their files, as a database cannot.`,
+      fix: `${adviseOnOwnVolumes(observation, workload)} Make the claim ${claim} ReadWriteMany only if the pods can share their files, as a database cannot.`,
     }
   })
 
@@ -122,17 +122,21 @@ export const multiAttach = defineRule({
     'A pod cannot start, because its volume is still in use by another pod or attached to another node. Or replicas go down together, because they share a claim that only one node can mount.',
   severity: 'error',
   supersedes: ['colocated-replicas'],
-  detect: (observation): Detection[] => [
+  detect: (observation): (Detection & { readonly patches?: readonly RulePatch[] })[] => [
     ...findReplicasOnOneClaim(observation),
     ...findUnschedulableWorkloads(observation, 'multi-attach').map((detection) => {
       // The what-if has replaced the claim in the stuck workload.
       const { workload } = detection.harm.stuck
       const declared = getInput(observation).workloads.find(({ id }) => id === workload.id) ?? workload
-      return { ...detection, fix: adviseOnSharedClaim(observation, declared) }
+      const sharingAdvice = adviseOnSharedClaim(observation, declared)
+      if (sharingAdvice !== undefined) return { ...detection, fix: sharingAdvice }
+      const { name, patches } = suggestStopFirst(observation, workload)
+      const fix = `Use ${name} with one replica, or a StatefulSet with a volume per pod.`
+      return { ...detection, fix, patches: patchWorkload(() => patches)(detection) }
     }),
   ],
-  fix: 'Use the Recreate strategy with one replica, or a StatefulSet with a volume per pod.',
-  patches: ({ harm, fix }) => (fix === undefined && harm?.kind === 'stuck' ? patchWorkload(useRecreate)({ harm }) : []),
+  fix: 'Use the Recreate strategy with one replica, or a StatefulSet with a volume per pod. Server-side apply refuses a change to Recreate, so with it, set maxSurge: 0 and maxUnavailable: 1.',
+  patches: ({ patches = [] }) => patches,
 })
 
 export const volumeNodeConflict = defineRule({

@@ -8,6 +8,7 @@ import { listWorkloads } from '#runtime/cluster/waits/readiness'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import { listUndeclaredPorts } from '#runtime/cluster-state/queries/undeclared-ports'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
+import { usesServerSideApply } from '../apply-method.ts'
 import { describeFailure, type FactOf, listFacts } from '../observation/facts.ts'
 import type { Harm } from '../observation/harm.ts'
 import { formatChanges, isDown } from '../observation/monitor.ts'
@@ -192,6 +193,10 @@ export const deletedData = defineRule({
   fix: 'Keep the claim and its namespace under their old names, and keep mounting it.',
 })
 
+/** Server-side apply ignores the last applied configuration, and resets a field that no manager owns any more. */
+const REPLICAS_HANDOVER_ADVICE =
+  'Remove spec.replicas only after the autoscaler has changed it, or first apply that field alone with kubectl apply --server-side --field-manager=handover.'
+
 export const replicasReset = defineRule({
   id: 'replicas-reset',
   summary: 'A change that removes spec.replicas scales the workload to one replica.',
@@ -210,6 +215,7 @@ export const replicasReset = defineRule({
         object: workload.id,
         message: `the upgrade scales it from ${getDesiredReplicas(workload)} replicas to 1`,
         evidence: ['The change removes spec.replicas, so the API server resets it to the default'],
+        fix: usesServerSideApply(before.manifests, workload.id) ? REPLICAS_HANDOVER_ADVICE : undefined,
       }
     })
   },
