@@ -271,7 +271,13 @@ const NO_SCALE_DOWN = { scaleDownUnneededTime: '8760h', scaleDownUnreadyTime: '8
 /** The first stage: parses every version of the manifests, and chooses a cluster for them. */
 function readInput(
   manifests: Manifests,
-  { cluster, file, namespace, base, apply }: { [Key in keyof CheckManifestsOptions]: CheckManifestsOptions[Key] | undefined },
+  {
+    cluster,
+    file,
+    namespace,
+    base,
+    apply,
+  }: { [Key in keyof CheckManifestsOptions]: CheckManifestsOptions[Key] | undefined },
   loaded: LoadedChange,
 ): CheckInput {
   // This cluster is never booted. It only supplies the schemas and the resolved options.

@@ -10,6 +10,7 @@ import { withVariableHint } from '#manifests/variables'
 import type { KubectlFailure } from '#protocol/kubectl'
 import { bootForCheck } from '#runtime/cluster/checkable'
 import type { Cluster } from '#runtime/cluster/cluster'
+import type { CheckSettings } from '#runtime/cluster/config/check-settings'
 import { createCluster } from '#runtime/cluster/create'
 import { inferAddOns } from '#runtime/cluster/install/add-ons'
 import { ManifestRejectedError } from '#runtime/cluster/install/apply-objects'
@@ -20,6 +21,7 @@ import { isManifestRefusal } from '#runtime/cluster/install/refused-manifests'
 import { MissingReferenceError } from '#runtime/cluster/install/require-references'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import type { Manifests } from '#runtime/cluster-state/queries/resource-types'
+import { adviseOnApplyMethod, withApplyMethod } from './apply-method.ts'
 import { runCheckScript } from './deployed-application.ts'
 
 export interface Refusal extends FixableProblem {
@@ -29,9 +31,8 @@ export interface Refusal extends FixableProblem {
 /** The API server follows its explanation of a format with a pattern of some hundred characters. */
 const VALIDATION_PATTERN = /, regex used for validation is '.*?'(?=\))/g
 
-/** Returns the error with which an installation on a copy of the cluster is refused. Other errors are left to the check. */
-function tryToInstall(platform: Cluster, manifests: readonly LocatedManifest[], options: InstallOptions) {
-  const cluster = platform.fork()
+/** Returns the error with which an installation is refused. Other errors are left to the check. */
+function tryToInstall(cluster: Cluster, manifests: readonly LocatedManifest[], options: InstallOptions) {
   const { error } = runCheckScript(cluster, () => {
     cluster.assumedWrites.expect(manifests, { onlyHooks: true })
     installManifests(cluster, manifests, options)
@@ -57,22 +58,31 @@ function describeRejection(manifest: LocatedManifest, { status, message }: Kubec
 
 /** Installs the manifests again without the rejected objects, until the API server accepts the rest. */
 function listRejections(platform: Cluster, manifests: readonly LocatedManifest[]): Refusal[] {
-  const error = tryToInstall(platform, manifests, { assumeMissing: true })
+  const cluster = platform.fork()
+  const error = tryToInstall(cluster, manifests, { assumeMissing: true })
   const rejections = error instanceof ManifestRejectedError ? error.rejections : []
   const findFailure = (manifest: LocatedManifest) => rejections.find(({ object }) => object === getManifestId(manifest))
   const rest = manifests.filter((manifest) => findFailure(manifest) === undefined)
   if (rest.length === manifests.length) return []
   const refusals = manifests.flatMap((manifest) => {
     const failure = findFailure(manifest)
-    return failure === undefined ? [] : describeRejection(manifest, failure)
+    if (failure === undefined) return []
+    const advice = adviseOnApplyMethod(cluster, manifests, getManifestId(manifest))
+    return describeRejection(manifest, failure).map((each) =>
+      advice ? { ...each, fix: `${each.fix} ${advice}` } : each,
+    )
   })
   return [...refusals, ...listRejections(platform, rest)]
 }
 
-export function listRefusals(input: Manifests, { provided, ...options }: ClusterOptions): Refusal[] {
-  const manifests = readApplication(input, createCluster({ ...options, ready: false }), {})
+export function listRefusals(
+  input: Manifests,
+  { provided, ...options }: ClusterOptions,
+  settings: CheckSettings,
+): Refusal[] {
+  const manifests = withApplyMethod(readApplication(input, createCluster({ ...options, ready: false }), {}), settings)
   const platform = bootForCheck({ ...inferAddOns(options, manifests), ...options })
-  const error = tryToInstall(platform, manifests, {
+  const error = tryToInstall(platform.fork(), manifests, {
     provided: provided ?? {},
     assumesTolerated: provided === undefined,
   })

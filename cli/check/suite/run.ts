@@ -146,7 +146,7 @@ export async function runSuite(
   try {
     check = new ManifestCheck(manifests, { ...settings, experiments, cluster })
   } catch (error) {
-    const refusals = isManifestRefusal(error) ? listRefusals(manifests, cluster) : []
+    const refusals = isManifestRefusal(error) ? listRefusals(manifests, cluster, settings) : []
     if (refusals.length === 0) throw error
     return { refusals }
   }
@@ -164,7 +164,7 @@ export async function runSuite(
   )
   // A missing reference does not throw, but breaks off the deployment.
   const mayLackReference = provided !== undefined && outcome.results[0]?.result.failures.length !== 0
-  const refusals = mayLackReference ? listRefusals(manifests, cluster) : []
+  const refusals = mayLackReference ? listRefusals(manifests, cluster, settings) : []
   if (refusals.length > 0) return { refusals }
   const file = saveBaseline(path, stored, outcome.comparison)
   return { ...outcome, origin, settings, experiments, file }

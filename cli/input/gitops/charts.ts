@@ -69,13 +69,7 @@ function readArchive(archive: string): ReadonlyMap<string, Buffer> {
 
 function renderRelease({ root, path }: RepositoryPath, release: Release, { profile, options }: RenderContext) {
   const { name, namespace, set, ...settings } = release
-  const texts = renderChart(
-    path,
-    root,
-    profile,
-    { ...options, release: name, namespace, values: [], set },
-    settings,
-  )
+  const texts = renderChart(path, root, profile, { ...options, release: name, namespace, values: [], set }, settings)
   return texts.map((text): ManifestText => ({ ...text, namespace }))
 }
 

@@ -78,9 +78,10 @@ export const hasDeletePolicy = (hook: ManifestObject, policy: DeletePolicy): boo
   hook.object.kind !== 'CustomResourceDefinition' &&
   (readList(hook, 'helm.sh/hook-delete-policy') ?? ['before-hook-creation']).includes(policy)
 
-/** Whether Argo CD deletes the hook when the whole sync has succeeded. Helm's policy acts sooner, after each event. */
+/** Whether Argo CD deletes the hook when the whole sync has succeeded. It reads Helm's policy too. */
 export const isDeletedAfterSync = (hook: LocatedManifest): boolean =>
-  isArgoHook(hook) && (readList(hook, 'argocd.argoproj.io/hook-delete-policy')?.includes('hooksucceeded') ?? false)
+  hasDeletePolicy(hook, 'hook-succeeded') ||
+  (readList(hook, 'argocd.argoproj.io/hook-delete-policy')?.includes('hooksucceeded') ?? false)
 
 /** Whether the object of a hook that has succeeded is still there when the hook is due again. Argo CD reads both policies. */
 export function isLeftOverAfterSuccess(hook: LocatedManifest): boolean {
@@ -97,6 +98,10 @@ export function getWeight(hook: ManifestObject): number {
   return Number((readList(hook, 'helm.sh/hook-weight') ?? readList(hook, 'argocd.argoproj.io/sync-wave'))?.[0]) || 0
 }
 
+/** Unlike `getSyncWave`, it also orders the hooks that are written for Argo CD, and loaded without their Application. */
+export const getWave = (manifest: LocatedManifest): number =>
+  isHook(manifest) ? getWeight(manifest) : getSyncWave(manifest)
+
 export const runsToCompletion = ({ resource }: ManifestObject): boolean => ['pods', 'jobs.batch'].includes(resource)
 
 /** Lists the hooks of an event by weight, then name. Among equals, Jobs and Pods follow what they may need. */
@@ -107,8 +112,6 @@ export const listHooks = <T extends ManifestObject>(manifests: readonly T[], eve
       const [nameA = '', nameB = ''] = [a.object.metadata.name, b.object.metadata.name]
       return (
         getWeight(a) - getWeight(b) ||
-        // Argo CD creates the hooks of one wave together, whatever their names.
-        Number(isSyncedByArgo(a) && runsToCompletion(a)) - Number(isSyncedByArgo(b) && runsToCompletion(b)) ||
         Number(nameA > nameB) - Number(nameA < nameB) ||
         Number(runsToCompletion(a)) - Number(runsToCompletion(b))
       )

@@ -122,10 +122,19 @@ function createPlaceholder(
   const isDirectory = kind === 'StorageClass' && (isLocal || HOST_PATH_CLASSES.includes(name))
   const expansion = isDirectory && { allowVolumeExpansion: false }
   return addKeys(
-    { resource, object: { ...fields, ...binding, ...provisioner, ...expansion, ...(spec && { spec }), kind, metadata } },
+    {
+      resource,
+      object: { ...fields, ...binding, ...provisioner, ...expansion, ...(spec && { spec }), kind, metadata },
+    },
     keys,
   )
 }
+
+/** Whether a StorageClass is a placeholder whose real counterpart may bind claims at another time. */
+export const hasGuessedBindingMode = (storageClass: ApiObject & { readonly provisioner: string }): boolean =>
+  getPlaceholderReason(storageClass) !== undefined &&
+  (storageClass.provisioner === KINDS.StorageClass.provisioner ||
+    HOST_PATH_CLASSES.includes(storageClass.metadata.name))
 
 /** Builds the placeholder for an entry of the option `provided`. Returns undefined for a kind that has none. */
 export function createProvidedPlaceholder(

@@ -1,4 +1,4 @@
-/** Runs the hooks of Helm and Argo CD, for `apply`, `helm` and the manifest check. */
+/** Creates and watches hooks, for `apply`, `helm` and the manifest check. Helm runs them one by one; for Argo CD, see waves.ts. */
 
 import { type Duration, toMilliseconds } from '#actor-model/options/duration'
 import {
@@ -65,7 +65,7 @@ export interface HookRunner {
   readonly beforeCleanup?: (() => void) | undefined
 }
 
-const createKubectlHookRunner = (
+export const createKubectlHookRunner = (
   cluster: InstallTarget,
   manifests: readonly LocatedManifest[],
   event: HookEvent,
@@ -87,10 +87,15 @@ const createKubectlHookRunner = (
   describeLateObjects: (hook) => describeLateObjects(cluster, hook, event, manifests),
 })
 
+const listNamedHooks = (cluster: InstallTarget, manifests: readonly LocatedManifest[], event: HookEvent) =>
+  listHooks(manifests, event).map((hook, i): LocatedManifest => {
+    const { generateName, name = `${generateName}${Math.floor(cluster.now + i).toString(36)}` } = hook.object.metadata
+    return { ...hook, object: { ...hook.object, metadata: { ...hook.object.metadata, name } } }
+  })
+
 /**
  * Runs the hooks of one event, each to its end, as Helm's `execHook` does.
  *
- * @returns The hooks, with their generated names.
  * @throws {HookFailedError} When a hook fails or takes longer than `within`.
  */
 export function executeHooks(
@@ -99,11 +104,8 @@ export function executeHooks(
   event: HookEvent,
   within = HELM_TIMEOUT,
   runner = createKubectlHookRunner(cluster, manifests, event, within),
-): LocatedManifest[] {
-  const hooks = listHooks(manifests, event).map((hook, i) => {
-    const { generateName, name = `${generateName}${Math.floor(cluster.now + i).toString(36)}` } = hook.object.metadata
-    return { ...hook, object: { ...hook.object, metadata: { ...hook.object.metadata, name } } }
-  })
+): void {
+  const hooks = listNamedHooks(cluster, manifests, event)
   function deleteSucceeded(succeeded: readonly LocatedManifest[]): void {
     for (const hook of succeeded) if (hasDeletePolicy(hook, 'hook-succeeded')) runner.delete(hook)
   }
@@ -120,22 +122,33 @@ export function executeHooks(
   }
   runner.beforeCleanup?.()
   deleteSucceeded([...hooks].reverse())
-  return hooks
 }
 
 /**
- * Runs the hooks among `manifests`, which are a part of `input`. A failure names the objects of later stages that the hook needs.
- *
- * @throws {HookFailedError} When a hook fails or takes longer than `within`.
+ * Creates the hooks of one sync wave together, as Argo CD does. Returns them with their generated names, and a watch for
+ * each that runs to completion.
  */
-export function executeStageHooks(
+export function startHooks(
   cluster: InstallTarget,
-  manifests: readonly LocatedManifest[],
+  wave: readonly LocatedManifest[],
   input: readonly LocatedManifest[],
   event: HookEvent,
-  within = HELM_TIMEOUT,
-): LocatedManifest[] {
-  return executeHooks(cluster, manifests, event, within, createKubectlHookRunner(cluster, input, event, within))
+  within: Duration,
+): { readonly hooks: readonly LocatedManifest[]; readonly watches: readonly HookWatch[] } {
+  const runner = createKubectlHookRunner(cluster, input, event, within)
+  // A chart may have a hook of one name for the installation and for the upgrade. Argo CD takes the last.
+  const named = new Map(listNamedHooks(cluster, wave, event).map((hook) => [getManifestId(hook), hook]))
+  const hooks = [...named.values()].sort((a, b) => Number(runsToCompletion(a)) - Number(runsToCompletion(b)))
+  for (const hook of hooks) if (hasDeletePolicy(hook, 'before-hook-creation')) runner.delete(hook)
+  for (const hook of hooks) {
+    runner.create(hook)
+    awaitUsable(cluster, [hook])
+  }
+  // To Argo CD, a Pod that is restarted is healthy as soon as it is ready.
+  const isLastingPod = ({ resource, object }: LocatedManifest): boolean =>
+    resource === 'pods' && ((object as Pod).spec?.restartPolicy ?? 'Always') === 'Always'
+  const finite = hooks.filter((hook) => runsToCompletion(hook) && !isLastingPod(hook))
+  return { hooks, watches: finite.map((hook) => watchHook(cluster, hook, event, within, runner)) }
 }
 
 function runHook(
@@ -148,49 +161,62 @@ function runHook(
   for (;;) {
     runner.create(hook)
     awaitUsable(cluster, [hook], runner.waitUntil)
-    const failure = runsToCompletion(hook) ? awaitHook(cluster, hook, event, within, runner) : undefined
+    const watch = runsToCompletion(hook) ? watchHook(cluster, hook, event, within, runner) : undefined
+    if (watch !== undefined) runner.waitUntil(() => watch.poll() !== 'running', toMilliseconds(within))
+    const failure = watch?.findFailure()
     if (!runner.onEnd?.(hook, failure)) return failure
   }
 }
 
-function awaitHook(
+type HookState = 'running' | 'succeeded' | 'failed'
+
+/** Follows a Job or a Pod to its end. */
+export interface HookWatch {
+  readonly hook: LocatedManifest
+  /** Must be called after each write, because a hook that has ended may be deleted at once. */
+  poll(): HookState
+  /** Is called once, when the wait is over, so a hook that still runs has timed out. */
+  findFailure(): HookFailure | undefined
+}
+
+function watchHook(
   cluster: InstallTarget,
   hook: LocatedManifest,
   event: HookEvent,
   within: Duration,
   runner: HookRunner,
-): HookFailure | undefined {
-  const hasEnded = (condition: string, phase: string): boolean => {
-    const live = findLive(cluster, hook)
-    return hasTrueCondition(live, condition) || (live as Pod | undefined)?.status?.phase === phase
-  }
+): HookWatch {
+  let state: HookState = 'running'
   // The mirror of a real cluster may not have the hook yet.
   let hasExisted = false
-  const wasDeleted = (): boolean => {
-    const exists = findLive(cluster, hook) !== undefined
-    hasExisted ||= exists
-    return hasExisted && !exists
-  }
-  const hasFailed = () => hasEnded('Failed', 'Failed') || wasDeleted()
-  const hasSucceeded = () => hasEnded('Complete', 'Succeeded')
   let lateObjects: readonly string[] | undefined
-  const until = (): boolean => {
+  function poll(): HookState {
+    if (state !== 'running') return state
+    const live = findLive(cluster, hook)
+    hasExisted ||= live !== undefined
+    const phase = (live as Pod | undefined)?.status?.phase
     // A Job that gives up deletes its active pods, and has failed only when those are gone.
-    if (hasTrueCondition(findLive(cluster, hook), 'FailureTarget')) lateObjects ??= runner.describeLateObjects(hook)
-    return hasSucceeded() || hasFailed()
+    if (hasTrueCondition(live, 'FailureTarget')) lateObjects ??= runner.describeLateObjects(hook)
+    const wasDeleted = hasExisted && live === undefined
+    if (hasTrueCondition(live, 'Failed') || phase === 'Failed' || wasDeleted) state = 'failed'
+    if (hasTrueCondition(live, 'Complete') || phase === 'Succeeded') state = 'succeeded'
+    return state
   }
-  runner.waitUntil(until, toMilliseconds(within))
-  if (hasSucceeded()) {
-    cluster.assumedWrites.noteHookSuccess(hook)
-    return undefined
+  function findFailure(): HookFailure | undefined {
+    if (poll() === 'succeeded') {
+      cluster.assumedWrites.noteHookSuccess(hook)
+      return undefined
+    }
+    lateObjects ??= runner.describeLateObjects(hook)
+    const phase = (isArgoHook(hook) && findArgoPhase(hook, event)) || event
+    if (state === 'running')
+      return { reason: 'HookTimeout', message: `the ${phase} hook did not finish within ${within}`, lateObjects }
+    const live = findLive(cluster, hook)
+    if (live === undefined) return { reason: 'HookFailed', message: `the ${phase} hook was deleted before it finished` }
+    const explanation = getObjectCondition(live, 'Failed')?.reason ?? 'a container failed'
+    return { reason: 'HookFailed', message: `the ${phase} hook failed: ${explanation}`, lateObjects }
   }
-  lateObjects ??= runner.describeLateObjects(hook)
-  const phase = (isArgoHook(hook) && findArgoPhase(hook, event)) || event
-  if (!hasFailed())
-    return { reason: 'HookTimeout', message: `the ${phase} hook did not finish within ${within}`, lateObjects }
-  if (wasDeleted()) return { reason: 'HookFailed', message: `the ${phase} hook was deleted before it finished` }
-  const explanation = getObjectCondition(findLive(cluster, hook), 'Failed')?.reason ?? 'a container failed'
-  return { reason: 'HookFailed', message: `the ${phase} hook failed: ${explanation}`, lateObjects }
+  return { hook, poll, findFailure }
 }
 
 export function deleteHook(cluster: InstallTarget, hook: LocatedManifest, within = HELM_TIMEOUT): void {

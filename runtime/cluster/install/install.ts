@@ -10,7 +10,7 @@ import {
   REPLICATED_RESOURCES,
 } from '#machines/control-plane/kube-apiserver/admission/object-limit'
 import { LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
-import { getSyncWave, isDeletedAfterSync, isHook, isSyncedByArgo, isSyncHook, listHooks } from '#manifests/hooks'
+import { getSyncWave, isHook } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import { formatObjectProblem, getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
@@ -18,7 +18,6 @@ import type { Deployment } from '#protocol/objects'
 import type { ProvidedObjects } from '#runtime/cluster-state/options/provided'
 import { RELEASE_NAME_ANNOTATION } from '#runtime/cluster-state/queries/release-view'
 import { applyObjects } from './apply-objects.ts'
-import { deleteHook, executeStageHooks } from './hooks.ts'
 import { addPlaceholders, listDeferredSecrets } from './placeholders.ts'
 import { supplyProvidedObjects, withProvidedKeys } from './provided.ts'
 import { noteReferenceSources } from './reference-sources.ts'
@@ -26,7 +25,7 @@ import { type ChartReleases, selectNewReleases, storeReleases, withHelmMetadata 
 import { requireReferences } from './require-references.ts'
 import { findOwner, listStages } from './stages.ts'
 import { awaitUsable, findLive, type InstallTarget, isPlaceholder } from './target.ts'
-import { applyInWaves, awaitAnyWave } from './waves.ts'
+import { Sync } from './waves.ts'
 
 /** The options of `cluster.apply`. */
 export interface ApplyOptions {
@@ -128,7 +127,7 @@ const selectAll = (): boolean => true
  * @param selects Applies only a part of the input, without sync waves. Placeholders are still those of the whole.
  * @throws {InvalidOptionsError} When an entry of `provided` is invalid.
  * @throws {MissingReferenceError} When `provided` is given, and the input needs an object or a key that nothing has.
- * @throws {SyncBlockedError} When a workload needs an object that Argo CD creates only once that workload is ready.
+ * @throws {SyncBlockedError} When an object needs another that Argo CD creates only once the first is healthy.
  */
 export function installManifests(
   cluster: InstallTarget,
@@ -170,30 +169,18 @@ export function installManifests(
   const early = manifests.filter((each) => declared?.some(({ id }) => id === getManifestId(each)))
   applyObjects(cluster, early, input, within)
   for (const { stage, own, isUpgrade } of stages) {
-    const operation = isUpgrade ? 'upgrade' : 'install'
-    const succeeded: LocatedManifest[] = []
-    const runHooks = (hooks: readonly LocatedManifest[], time: 'pre' | 'post'): void => {
-      succeeded.push(...executeStageHooks(cluster, hooks, manifests, `${time}-${operation}`, within))
+    const sync = new Sync(cluster, input, isUpgrade ? 'upgrade' : 'install', within)
+    const hooks = stage.manifests.filter(isHook)
+    const apply = (wave: readonly LocatedManifest[]): boolean => {
+      applyObjects(cluster, wave, input, within)
+      return true
     }
-    const applyWave = (wave: readonly LocatedManifest[]): void => {
-      applyObjects(
-        cluster,
-        wave.filter((each) => !isSyncHook(each)),
-        input,
-        within,
-      )
-      runHooks(wave.filter(isSyncHook), 'post')
-    }
-    runHooks(stage.manifests, 'pre')
-    const synced = [...own, ...stage.manifests.filter(isSyncHook)]
+    sync.runPreHooks(hooks)
     // The workloads of a part may need the rest of the input, so waiting for them would be in vain.
-    if (selects === selectAll) applyInWaves(cluster, synced, applyWave, within, stage.manifests)
-    else applyWave(synced)
-    const postHooks = listHooks(stage.manifests, `post-${operation}`).filter((each) => !isSyncHook(each))
-    if (postHooks.some((hook) => isSyncedByArgo(hook) || hook.source?.waitsForWorkloads))
-      awaitAnyWave(cluster, [own], within, stage.manifests)
-    runHooks(postHooks, 'post')
-    for (const hook of succeeded.filter(isDeletedAfterSync)) deleteHook(cluster, hook, within)
+    if (selects === selectAll) sync.applyWaves([...own, ...hooks], apply)
+    else apply(own)
+    sync.runPostHooks([...own, ...hooks])
+    sync.deleteSucceededHooks()
   }
   storeReleases(cluster, releases, given, 'deployed', within)
 }

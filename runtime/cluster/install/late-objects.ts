@@ -1,10 +1,12 @@
 /** Explains a failed hook, or a blocked sync wave, by the objects that it needs, and that are created only later. */
 
+import type { RegisteredApiService } from '#api/meta/api-service'
+import { getStorageClassName } from '#api/storage/binding'
 import { ruleAllows } from '#machines/control-plane/kube-apiserver/rbac/rules'
 import { findGeneratedSecretId } from '#manifests/generated-secrets'
 import {
   findArgoPhase,
-  getSyncWave,
+  getWave,
   getWeight,
   type HookEvent,
   isArgoHook,
@@ -14,16 +16,17 @@ import {
   listHookEvents,
   listHooks,
 } from '#manifests/hooks'
-import { getKeys, listEntries, listGeneratedSecrets, listPodReferences } from '#manifests/placeholders'
+import { findPodSpec, getKeys, listEntries, listGeneratedSecrets, listPodReferences } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
-import type { ApiObject, rbac } from '#protocol/objects'
+import type { ApiObject, HorizontalPodAutoscaler, PersistentVolumeClaim, rbac, StorageClass } from '#protocol/objects'
 import { describeApiDenials } from '#runtime/cluster-state/diagnosis/api-denials'
 import { diagnose } from '#runtime/cluster-state/diagnosis/diagnose'
 import { createLiveReader, type DiagnosedCluster } from '#runtime/cluster-state/diagnosis/live-reader'
 import { findServiceByHost } from '#runtime/cluster-state/queries/dependencies'
 import { dropNulls } from '#runtime/cluster-state/queries/pod-templates'
+import { WORKLOAD_RESOURCES } from '#runtime/cluster-state/queries/workloads'
 import { findOwner, listStages } from './stages.ts'
 
 /** Returns a function that names what `needy` lacks of one of the manifests: the object, a key, or the Secret made of it. */
@@ -76,30 +79,69 @@ export function describeLateObjects(
   })
 }
 
-/** Returns a line for each object that a workload lacks, and that its Argo CD Application creates only once it is ready. */
+/** Returns the index in `SYNC_PHASES` of the first phase that creates an object, or -1 if no sync does. */
+function findPhaseIndex(manifest: LocatedManifest): number {
+  const events = listHookEvents(manifest)
+  if (events.includes('pre-install')) return 0
+  if (!isHook(manifest) || isSyncHook(manifest)) return 1
+  return events.includes('post-install') ? 2 : -1
+}
+
+/** Says what `other` is needed for, if a claim, an autoscaler or an APIService cannot become healthy without it. */
+function describeDependency(cluster: DiagnosedCluster, needy: ApiObject, other: ApiObject): string | undefined {
+  const { name, namespace } = needy.metadata
+  const id = getManifestId({ object: other })
+  if (needy.kind === 'HorizontalPodAutoscaler') {
+    const target = (needy as HorizontalPodAutoscaler).spec.scaleTargetRef
+    return id === `${target.kind}/${namespace}/${target.name}` ? `its target ${id}` : undefined
+  }
+  if (needy.kind === 'APIService') {
+    const { service } = (needy as RegisteredApiService).spec ?? {}
+    return id === `Service/${service?.namespace}/${service?.name}` ? id : undefined
+  }
+  if (needy.kind !== 'PersistentVolumeClaim') return undefined
+  const claim = cluster.reader.find('persistentvolumeclaims', name, namespace) as PersistentVolumeClaim
+  const className = getStorageClassName(claim)
+  if ([`StorageClass/${className}`, `PersistentVolume/${claim.spec?.volumeName}`].includes(id)) return id
+  const storageClass = cluster.reader.find('storageclasses.storage.k8s.io', className) as StorageClass | undefined
+  const mountsClaim = (user: ApiObject): boolean =>
+    user.metadata.namespace === namespace &&
+    listPodReferences(user).some((each) => each.kind === needy.kind && each.name === name)
+  const awaitsPod = storageClass?.volumeBindingMode === 'WaitForFirstConsumer'
+  if (!awaitsPod || !mountsClaim(other) || cluster.reader.list('pods', namespace).some(mountsClaim)) return undefined
+  return `a pod of ${id} (the StorageClass ${className} has WaitForFirstConsumer)`
+}
+
+/** Returns a line for each object that an unhealthy one needs, and that Argo CD creates only once the latter is healthy. */
 export function describeLaterWaves(
   cluster: DiagnosedCluster,
-  workload: LocatedManifest,
+  needy: LocatedManifest,
   manifests: readonly LocatedManifest[],
 ): string[] {
-  if (!isSyncedByArgo(workload)) return []
-  const own = manifests.filter((each) => findOwner(each) === findOwner(workload))
-  const findNeed = createNeedFinder(cluster, workload, own)
-  const wave = getSyncWave(workload)
-  const { kind } = workload.object
+  if (!isSyncedByArgo(needy) && !isHook(needy)) return []
+  const own = manifests.filter((each) => findOwner(each) === findOwner(needy))
+  const findNeed = WORKLOAD_RESOURCES.includes(needy.resource)
+    ? createNeedFinder(cluster, needy, own)
+    : ({ object }: LocatedManifest) => describeDependency(cluster, needy.object, object)
+  const phase = findPhaseIndex(needy)
+  const wave = getWave(needy)
+  const { kind } = needy.object
   function describeOrder(other: LocatedManifest): string | undefined {
-    if (isHook(other) && !isSyncHook(other))
-      return listHookEvents(other).includes('post-install')
-        ? `in the PostSync phase. Make that an ordinary object, with an ${SYNC_WAVE} of at most ${wave}`
-        : undefined
-    const otherWave = getSyncWave(other)
-    if (otherWave <= wave) return undefined
-    // A Service that came earlier by itself would have no pods.
-    const advice =
-      other.resource === 'services'
+    const otherPhase = findPhaseIndex(other)
+    const otherWave = getWave(other)
+    if (otherPhase < phase || (otherPhase === phase && otherWave <= wave)) return undefined
+    // A Service that came earlier by itself would have no pods, and a workload may be late for a reason.
+    const staysInPlace = other.resource === 'services' || findPodSpec(other.object) !== undefined
+    if (otherPhase === phase) {
+      const advice = staysInPlace
         ? `this ${kind} an ${SYNC_WAVE} of at least ${otherWave}`
         : `that an ${SYNC_WAVE} of at most ${wave}`
-    return `in sync wave ${otherWave}. Give ${advice}`
+      return `in sync wave ${otherWave}. Give ${advice}`
+    }
+    const advice = staysInPlace
+      ? `this ${kind} ${PHASE_MEMBERS[otherPhase]}, with an ${SYNC_WAVE} of at least ${otherWave}`
+      : `that ${PHASE_MEMBERS[phase]}, with an ${SYNC_WAVE} of at most ${wave}`
+    return `in the ${SYNC_PHASES[otherPhase]} phase. Make ${advice}`
   }
   return own.flatMap((other) => {
     const order = describeOrder(other)
@@ -144,6 +186,7 @@ function describeCreation(
 
 const SYNC_WAVE = 'argocd.argoproj.io/sync-wave'
 const SYNC_PHASES = ['PreSync', 'Sync', 'PostSync']
+const PHASE_MEMBERS = ['a PreSync hook', 'an ordinary object', 'a PostSync hook']
 
 /** Says in which phase or wave Argo CD creates `other`, and what to do, if that is after the hook. */
 function describeLaterSync(hook: LocatedManifest, event: HookEvent, other: LocatedManifest): string | undefined {

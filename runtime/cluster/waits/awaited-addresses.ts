@@ -6,7 +6,7 @@ import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { isMissingAddress } from '#runtime/cluster-state/queries/assumptions'
 import { getClusterObservers } from '#runtime/faults/observers'
 
-function lacksAddress(object: ApiObject): boolean {
+export function lacksAddress(object: ApiObject): boolean {
   const { kind, spec, status } = object as Service
   const needsAddress = object.kind === 'Ingress' || (kind === 'Service' && spec?.type === 'LoadBalancer')
   return needsAddress && !status?.loadBalancer?.ingress?.length

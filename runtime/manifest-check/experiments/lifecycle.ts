@@ -22,7 +22,7 @@ import { findUncheckedWorkloads } from '#runtime/cluster-state/queries/workload-
 import { listBadReferences } from '../change/references.ts'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { listFacts } from '../observation/facts.ts'
-import { isBlockingWorkload } from '../queries/blocked-sync.ts'
+import { isBlockingObject } from '../queries/blocked-sync.ts'
 import { findStored, getResource, toReference } from '../queries/objects.ts'
 import type { UntestedObject } from '../types.ts'
 import { followLongJob, isLongJob, listCronJobs, runEachCronJobOnce } from './cron-jobs.ts'
@@ -34,7 +34,7 @@ import { runLookAhead } from './undisturbed.ts'
 function listUncreatedWorkloads(deployed: DeployedApplication): Pick<UntestedObject, 'object' | 'reason'>[] {
   const [hook] = listFacts(deployed, 'failed-hook')
   if (hook === undefined) return []
-  const cause = isBlockingWorkload(deployed.manifests, hook.object)
+  const cause = isBlockingObject(deployed.manifests, hook.object)
     ? `the sync stopped at ${hook.object}`
     : `the hook ${hook.object} failed`
   const reason = `it was never created, because ${cause}`

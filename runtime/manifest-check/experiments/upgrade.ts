@@ -6,19 +6,21 @@
  * Argo CD, this is repeated for each sync wave.
  */
 
+import { type Duration, toMilliseconds } from '#actor-model/options/duration'
 import { CRD_RESOURCE } from '#api/crd/crd'
+import { formatDuration } from '#base/time/duration'
 import { isForcedByApplication, isKnownToBePruned, listUnrenderedApplications } from '#manifests/applications'
-import { getSyncWave, hasSyncOption, isHook, isSyncedByArgo, listHooks } from '#manifests/hooks'
+import { hasSyncOption, isHook, listHooks } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
 import type { ApiObject, Job } from '#protocol/objects'
 import { toAppliedObject } from '#runtime/cluster/install/apply-objects'
-import { executeHooks, executeStageHooks } from '#runtime/cluster/install/hooks'
+import { executeHooks, HELM_TIMEOUT } from '#runtime/cluster/install/hooks'
 import { installManifests } from '#runtime/cluster/install/install'
 import { listUnusedManifests, pruneObjects } from '#runtime/cluster/install/prune'
 import { listStages } from '#runtime/cluster/install/stages'
 import { isPlaceholder } from '#runtime/cluster/install/target'
-import { awaitAnyWave } from '#runtime/cluster/install/waves'
+import { Sync } from '#runtime/cluster/install/waves'
 import { asMeasurement } from '#runtime/cluster/traffic/traffic'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
@@ -118,52 +120,42 @@ function applySelectedManifests(
   return install(run, apply, isRollback)
 }
 
-type ManifestFilter = (manifest: LocatedManifest) => boolean
-
-/**
- * Splits the new version into the steps between which Argo CD waits for workloads. The step of an object is the number of
- * earlier sync waves of its application that have workloads. Without waves, there is one step.
- */
-function listSyncSteps(run: ExperimentRun): [ManifestFilter, ...ManifestFilter[]] {
-  const { manifests } = getNewVersion(run)
-  const synced = manifests.filter((each) => isSyncedByArgo(each) && !isHook(each))
-  const workloads = synced.filter(isWorkload)
-  const countEarlierWaves = (manifest: LocatedManifest): number => {
-    const own = workloads.filter(({ source }) => source?.application === manifest.source?.application)
-    return new Set(own.map(getSyncWave).filter((wave) => wave < getSyncWave(manifest))).size
-  }
-  const stepsById = new Map(synced.map((each) => [getManifestId(each), countEarlierWaves(each)]))
-  const isInStep =
-    (step: number): ManifestFilter =>
-    (each) =>
-      (stepsById.get(getManifestId(each)) ?? 0) === step
-  const laterCount = Math.max(0, ...stepsById.values())
-  return [isInStep(0), ...Array.from({ length: laterCount }, (_, i) => isInStep(i + 1))]
+const createSync = (run: ExperimentRun): Sync => {
+  const { manifests, timeoutMs } = getNewVersion(run)
+  const within = timeoutMs > toMilliseconds(HELM_TIMEOUT) ? (formatDuration(timeoutMs) as Duration) : undefined
+  return new Sync(run.cluster, manifests, 'upgrade', within)
 }
 
-/** Applies each later step once the workloads of the step before it are ready. Returns false if one is rejected. */
-function applyLaterSteps(run: ExperimentRun, [first, ...later]: ReturnType<typeof listSyncSteps>): boolean {
+/** Applies the new version wave by wave. Returns false if an object is rejected, a hook fails, or a wave is blocked. */
+function applyWaves(run: ExperimentRun, sync: Sync): boolean {
   const target = getNewVersion(run)
   const changed = listChangedObjects(run.deployed.manifests, target.manifests)
-  let isPrevious = first
-  for (const isInStep of later) {
-    awaitAnyWave(run.cluster, [target.manifests.filter(isPrevious)], target.timeoutMs)
-    const isEarly = (each: LocatedManifest): boolean => isInStep(each) && !isAppliedLast(each)
+  let isFirst = true
+  const applyWave = (wave: readonly LocatedManifest[]): boolean => {
+    const ids = new Set(wave.map(getManifestId))
+    // Argo CD moves a CRD to the wave of its first instance.
+    const isInWave = (each: LocatedManifest) =>
+      ids.has(getManifestId(each)) || (isFirst && each.resource === CRD_RESOURCE)
+    const isEarly = (each: LocatedManifest): boolean => isInWave(each) && !isAppliedLast(each)
     if (!applySelectedManifests(run, target, isEarly)) return false
-    if (target.manifests.some((each) => isEarly(each) && changed.includes(each.object))) observeMixedVersions(run, true)
-    if (!applySelectedManifests(run, target, (each) => isInStep(each) && isAppliedLast(each))) return false
-    isPrevious = isInStep
+    if (isFirst || wave.some((each) => isEarly(each) && changed.includes(each.object))) observeMixedVersions(run, true)
+    if (isFirst) pruneInStages(run)
+    isFirst = false
+    return applySelectedManifests(run, target, (each) => isInWave(each) && isAppliedLast(each))
   }
-  return true
+  let isApplied = false
+  install(run, () => {
+    isApplied = sync.applyWaves(target.manifests, applyWave)
+  })
+  return isApplied
 }
 
-const applyAllButWorkloads = (run: ExperimentRun, isInStep: ManifestFilter = () => true): boolean =>
+const prepareUpgrade = (run: ExperimentRun, sync: Sync): boolean =>
   applySelectedManifests(run, getNewVersion(run), ({ object }) => object.kind === 'Namespace') &&
-  runPreUpgradeHooks(run) &&
-  applySelectedManifests(run, getNewVersion(run), (each) => isInStep(each) && !isAppliedLast(each))
+  runPreUpgradeHooks(run, sync)
 
 /** Runs the hooks of each stage after the objects of the earlier stages. Workloads that already run keep their old pods. */
-function runPreUpgradeHooks(run: ExperimentRun): boolean {
+function runPreUpgradeHooks(run: ExperimentRun, sync: Sync): boolean {
   const target = getNewVersion(run)
   const existing = new Set(run.deployed.manifests.map(getManifestId))
   const isAppliedEarly = (each: LocatedManifest): boolean =>
@@ -176,8 +168,7 @@ function runPreUpgradeHooks(run: ExperimentRun): boolean {
     if (listHooks(stage.manifests, 'pre-upgrade').length > 0) {
       if (earlier.size > 0 && !applySelectedManifests(run, target, isEarlier)) return false
       earlier.clear()
-      if (!install(run, () => executeStageHooks(run.cluster, stage.manifests, target.manifests, 'pre-upgrade')))
-        return false
+      if (!install(run, () => sync.runPreHooks(stage.manifests))) return false
     }
     for (const each of stage.manifests.filter(isAppliedEarly)) earlier.add(getManifestId(each))
   }
@@ -223,15 +214,13 @@ export const upgrade: Experiment = {
     const isRunningAfterwards = ({ id }: Workload) => target.running.some((each) => each.id === id)
     const isBroken = ({ id }: Workload) => listFacts(target, 'stuck').some((each) => each.id === id)
     for (const each of deployed.running) if (!isRunningAfterwards(each) && !isBroken(each)) run.stopped.add(each.id)
-    const steps = listSyncSteps(run)
-    const [isInFirstStep] = steps
-    if (!applyAllButWorkloads(run, isInFirstStep)) return
-    observeMixedVersions(run, true)
-    pruneInStages(run)
-    if (!applySelectedManifests(run, target, (each) => isInFirstStep(each) && isAppliedLast(each))) return
-    if (!applyLaterSteps(run, steps)) return
+    const sync = createSync(run)
+    if (!prepareUpgrade(run, sync) || !applyWaves(run, sync)) return
     run.facts.push({ type: 'apply', cluster: cluster.fork() })
-    const hasHookFailed = !install(run, () => executeHooks(cluster, target.manifests, 'post-upgrade'))
+    const hasHookFailed = !install(run, () => {
+      for (const stage of listStages(target.manifests)) sync.runPostHooks(stage.manifests)
+      sync.deleteSucceededHooks()
+    })
     // A workload that runs in neither version cannot be harmed by the upgrade.
     const expected = [...target.workloads.filter((each) => !isBroken(each)), ...deployed.running.filter(isBroken)]
     const unsettled = run.settle(expected)
@@ -271,7 +260,8 @@ export const oldPodReplacement: Experiment = {
   prepare: prepareBase,
   disrupt(run) {
     const { cluster } = run
-    if (!applyAllButWorkloads(run)) return
+    if (!prepareUpgrade(run, createSync(run))) return
+    if (!applySelectedManifests(run, getNewVersion(run), (each) => !isAppliedLast(each))) return
     const removed = listRemovedManifests(run).filter((each) => !isWorkload(each))
     prune(run, removed)
     const workloads = run.deployed.running.filter(

@@ -4,6 +4,6 @@ import { isHook } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
 
-/** Whether the object at which the installation of `manifests` stopped is no hook, but a workload that Argo CD waits for. */
-export const isBlockingWorkload = (manifests: readonly LocatedManifest[], id: string): boolean =>
+/** Whether the object at which the installation of `manifests` stopped is no hook, but an object that Argo CD waits for. */
+export const isBlockingObject = (manifests: readonly LocatedManifest[], id: string): boolean =>
   manifests.some((each) => getManifestId(each) === id && !isHook(each))

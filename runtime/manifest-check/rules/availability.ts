@@ -52,8 +52,8 @@ import {
   addPreStopSleep,
   addReadinessProbe,
   addReplica,
-  extendGracePeriod,
   adviseOnOwnVolumes,
+  extendGracePeriod,
   isRecreated,
   patchPodSpec,
   useSurgeOnly,
@@ -105,7 +105,11 @@ const REPLICATION_ADVICE =
   "Set up the application's own replication, usually with three members, or suppress this warning. Only raising replicas would give each pod separate data."
 
 /** Replaces any advice to run a further pod, which would write to the same files as the others. */
-function adviseOnExclusiveClaim(observation: Observation, cluster: ClusterView, workload: Workload): string | undefined {
+function adviseOnExclusiveClaim(
+  observation: Observation,
+  cluster: ClusterView,
+  workload: Workload,
+): string | undefined {
   const claim = listExclusiveVolumes(cluster, workload)[0]?.persistentVolumeClaim?.claimName
   if (claim === undefined) return undefined
   return `${adviseOnOwnVolumes(observation, workload)} The pods share the claim ${claim}, and two that run at once can corrupt its files.`
@@ -415,7 +419,8 @@ function findLostEntryRequests(observation: ObservationWithHarms) {
       // Without the name, a report can join the workloads that need the same change.
       const advice =
         first.route?.targetState === 'adding'
-          ? (adviseOnExclusiveClaim(observation, after, workload)?.slice(0, -1) ?? describeUnusedPods(first.route, namespace))
+          ? (adviseOnExclusiveClaim(observation, after, workload)?.slice(0, -1) ??
+            describeUnusedPods(first.route, namespace))
           : describePreStopProblem('the workload', getTemplatePod(workload.object), first.route)
       return {
         property: 'no-failed-requests' as const,

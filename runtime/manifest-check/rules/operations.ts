@@ -6,8 +6,8 @@ import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import { getObjectCondition } from '#runtime/cluster-state/queries/views'
 import { findPodProblem } from '#runtime/cluster-state/queries/workloads'
 import { type FactOf, listFacts } from '../observation/facts.ts'
-import { isInitialDeployment } from '../observation/observation.ts'
-import { isBlockingWorkload } from '../queries/blocked-sync.ts'
+import { getInput, isInitialDeployment } from '../observation/observation.ts'
+import { isBlockingObject } from '../queries/blocked-sync.ts'
 import { listMissingConfiguration } from '../queries/dependencies.ts'
 import { countRestarts, findExpiringJob, getDesiredReplicas, isServing, listAutoscalers } from '../queries/objects.ts'
 import { patchPodSpec } from './patches.ts'
@@ -23,7 +23,7 @@ function adviseOnHook({ lateObjects, symptoms }: FactOf<'failed-hook'>): string 
 }
 
 const blocksSync = (observation: ObservationWithHarms, { object }: FactOf<'failed-hook'>): boolean =>
-  isInitialDeployment(observation) && isBlockingWorkload(observation.before.manifests, object)
+  isBlockingObject(getInput(observation).manifests, object)
 
 export const hookFailed = defineRule({
   id: 'hook-failed',
@@ -43,13 +43,13 @@ export const hookFailed = defineRule({
 export const syncBlocked = defineRule({
   id: 'sync-blocked',
   summary:
-    'A workload needs an object of a later sync wave. Argo CD waits for the workload first, so the first sync never ends.',
+    'An object needs another of a later sync wave, as a claim with WaitForFirstConsumer needs its pod. Argo CD waits until the first is healthy, so the sync never ends.',
   severity: 'error',
   detect: (observation) =>
     listHarmOf(observation, 'failed-hook')
       .filter(({ hook }) => blocksSync(observation, hook))
       .map((harm) => ({ harm, fix: adviseOnHook(harm.hook) })),
-  fix: 'Move the object to the sync wave of the workload, or to an earlier one.',
+  fix: 'Put both objects in the same sync wave.',
 })
 
 /** A Deployment that is created paused gets no ReplicaSet. */

@@ -43,7 +43,10 @@ const CHANGES: Record<string, readonly [before: object, after: object]> = {
   'a repeated variable': [single(), withEnv({ name: 'A', value: 'a' }, { name: 'A', value: 'b' })],
   'another kind of volume': [withVolume({ emptyDir: {} }), withVolume({ hostPath: { path: '/tmp' } })],
   'a further protocol': [withPorts(TCP), withPorts(TCP, UDP)],
-  'a further protocol, beside the default': [withPorts({ name: 'tcp', port: 80 }), withPorts({ name: 'tcp', port: 80 }, UDP)],
+  'a further protocol, beside the default': [
+    withPorts({ name: 'tcp', port: 80 }),
+    withPorts({ name: 'tcp', port: 80 }, UDP),
+  ],
   'one protocol less': [withPorts(TCP, UDP), withPorts(TCP)],
   'a further port': [withPorts(TCP), withPorts(TCP, { ...UDP, port: 81 })],
   'to a headless Service': [service(), service({ clusterIP: 'None' })],

@@ -1,4 +1,4 @@
-/** The check applies objects as their tool does. `test/e2e/check/apply-oracle.soak.test.ts` compares it with the tools. */
+/** The check applies objects as their tool does. `test/e2e/helm/upgrade-oracle.soak.test.ts` compares it with the tools. */
 import { expect, test } from 'vitest'
 import { attachManifestSource } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
@@ -52,16 +52,24 @@ test.each([
   [{ hostPort: 80 }, 'error'],
   [{}, 'warning'],
 ])("a container's dropped port with %j has the severity %s", (fields, severity) => {
-  const ports = [{ containerPort: 80, protocol: 'TCP' }, { containerPort: 80, protocol: 'UDP', ...fields }]
-  const options = { ...OPTIONS, base: [web({ replicas: 1 }, {}, { ports: ports.slice(0, 1) })], experiments: ['upgrade'] }
+  const ports = [
+    { containerPort: 80, protocol: 'TCP' },
+    { containerPort: 80, protocol: 'UDP', ...fields },
+  ]
+  const options = {
+    ...OPTIONS,
+    base: [web({ replicas: 1 }, {}, { ports: ports.slice(0, 1) })],
+    experiments: ['upgrade'],
+  }
   const { findings } = checkManifests([web({ replicas: 1 }, {}, { ports })], options)
   expect(findings.filter(({ cause }) => cause === 'dropped-port')).toMatchObject([{ severity }])
 })
 
 function withClaim(storageClassName: string, storage = '1Gi') {
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'web' } }]
+  const volumeMounts = [{ name: 'data', mountPath: '/data' }]
   const spec = { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } }
-  return [object('v1', 'PersistentVolumeClaim', spec), web({ replicas: 1 }, { volumes })]
+  return [object('v1', 'PersistentVolumeClaim', spec), web({ replicas: 1 }, { volumes }, { volumeMounts })]
 }
 
 test.each([
@@ -72,14 +80,15 @@ test.each([
   expect(errors.map(({ cause }) => cause)).toEqual(causes)
 })
 
-test.each([
-  ['server', true, { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }],
-  ['server', false, undefined],
-] as const)('with %s-side apply, multi-attach advises maxSurge: 0 (verified: %s)', (apply, verify, strategy) => {
-  const options = { apply, verify, lookAhead: 0, assumeMissing: true, cluster: { nodes: 2, zones: 1 } }
-  const { findings } = checkManifests(withClaim('disk'), { ...options, experiments: ['rollout'] })
-  const finding = findings.find(({ cause }) => cause === 'multi-attach')
-  expect(finding?.fix).toContain('maxSurge: 0')
-  expect(finding?.fix).not.toContain('Recreate')
-  expect(finding?.patch?.patch).toEqual(strategy && { spec: { strategy } })
+test('with server-side apply, multi-attach advises maxSurge: 0 in place of Recreate', () => {
+  const { findings } = checkManifests(withClaim('disk'), {
+    apply: 'server',
+    experiments: ['rollout'],
+    timeout: '30s',
+    lookAhead: 0,
+    assumeMissing: true,
+    cluster: { nodes: 2, zones: 1 },
+  })
+  const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }
+  expect(findings).toMatchObject([{ cause: 'multi-attach', verified: true, patch: { patch: { spec: { strategy } } } }])
 })

@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { attachManifestSource } from '#manifests/source-position'
 import { checkManifests } from '#runtime/public-api/testing'
 import { service, web } from '#test/support/fixtures/manifest-check'
-import { application, CHART, createRepository, skipWithoutTools, toYaml } from '#test/support/gitops'
+import { application, CHART, configMap, createRepository, skipWithoutTools, toYaml } from '#test/support/gitops'
 
 beforeEach(skipWithoutTools)
 
@@ -90,4 +90,30 @@ test.each([
     cluster: { nodes: 1, zones: 1 },
   })
   expect(findings.some(({ cause }) => cause === 'sync-blocked')).toBe(isBlocked)
+})
+
+test.each([
+  ['an earlier', '-1', ['hook-failed']],
+  ['the same', '0', []],
+])('in an upgrade, a Sync hook in %s wave, beside a new key that it needs, has the findings %j', (_, wave, causes) => {
+  const annotations = { 'argocd.argoproj.io/hook': 'Sync', 'argocd.argoproj.io/sync-wave': wave }
+  const env = [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'a', key: 'a' } } }]
+  const pod = { restartPolicy: 'Never', containers: [{ name: 'a', image: 'busybox', command: ['true'], env }] }
+  const hook = toYaml('batch/v1', 'Job', 'a', {
+    metadata: { name: 'a', annotations },
+    spec: { template: { spec: pod } },
+  })
+  const loadVersion = (text: string) =>
+    createRepository({ 'app/all.yaml': text, 'cluster/a.yaml': application('default', { path: 'app' }) })
+      .load()
+      .map(attachManifestSource)
+  const { findings } = checkManifests(loadVersion(configMap('a', { a: 'a' }) + hook), {
+    base: loadVersion(configMap('a')),
+    experiments: ['upgrade'],
+    verify: false,
+    lookAhead: 0,
+    cluster: { nodes: 1, zones: 1 },
+  })
+  const ofUpgrade = findings.filter(({ experiments }) => experiments.includes('upgrade'))
+  expect(ofUpgrade.map(({ cause }) => cause)).toEqual(causes)
 })

@@ -15,13 +15,15 @@ const helmHook = (events: string) => ({ 'helm.sh/hook': events })
 
 const settings = (name: string, annotations: Annotations, data = {}) =>
   toYaml('v1', 'ConfigMap', name, { metadata: { name, annotations }, data })
-const database = (container = {}) =>
+const database = (container = {}, annotations: Annotations = {}, pod = {}) =>
   toYaml('apps/v1', 'Deployment', 'db', {
+    metadata: { name: 'db', annotations },
     spec: {
       selector: { matchLabels: { app: 'db' } },
       template: {
         metadata: { labels: { app: 'db' } },
         spec: {
+          ...pod,
           containers: [
             {
               name: 'db',
@@ -92,6 +94,109 @@ test.each<[phase: string, other: Annotations, order: string]>([
   expect(run).toThrow(
     new RegExp(`the ${phase} hook did not finish.*ConfigMap/default/late, which Argo CD creates only ${order}`, 's'),
   )
+})
+
+test.each<[name: string, owner: string, first: Annotations, second: Annotations, waits: boolean]>([
+  ['Argo CD', ARGO, { ...argoHook('PreSync'), ...wave(-1) }, argoHook('PreSync'), true],
+  ['Argo CD, between its phases,', ARGO, helmHook('pre-install'), {}, true],
+  ['Helm', release({}), { ...helmHook('pre-install'), 'helm.sh/hook-weight': '-1' }, helmHook('pre-install'), false],
+])('%s waits for a Deployment that is a hook only if the real tool does', (_, owner, first, second, waits) => {
+  const { cluster } = install(owner, database({}, first), settings('late', second))
+  expect(cluster.deployment('db').available).toBe(waits)
+})
+
+test('Argo CD starts the hooks of one wave together, and sees one succeed that is deleted at once', () => {
+  const slow = job(argoHook('PreSync'), { command: ['sleep', '40'] })
+  const brief = slow
+    .replace('migrate', 'other')
+    .replace('"40"', '"30"')
+    .replace('spec:', 'spec:\n  ttlSecondsAfterFinished: 0')
+  const cluster = createCluster({ nodes: 1 })
+  const startMs = cluster.now
+  installManifests(cluster, load(ARGO, [slow, brief]), {})
+  expect(cluster.exists('job', 'other')).toBe(false)
+  expect(cluster.now - startMs).toBeLessThan(70_000)
+})
+
+const DISK = toYaml('storage.k8s.io/v1', 'StorageClass', 'disk', {
+  provisioner: 'ebs.csi.aws.com',
+  volumeBindingMode: 'WaitForFirstConsumer',
+})
+const claim = (annotations: Annotations, storageClassName?: string) =>
+  toYaml('v1', 'PersistentVolumeClaim', 'data', {
+    metadata: { name: 'data', annotations },
+    spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  })
+const mounting = (annotations: Annotations) =>
+  database({}, annotations, { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] })
+const early = (apiVersion: string, kind: string, name: string, spec: object) =>
+  toYaml(apiVersion, kind, name, { metadata: { name, annotations: wave(-1) }, spec })
+const SERVICE = { ports: [{ port: 443 }], selector: { app: 'db' } }
+
+test.each<[name: string, templates: string[], message: RegExp]>([
+  [
+    'a claim before its pod',
+    [DISK, claim({}, 'disk'), mounting(wave(1))],
+    /needs a pod of Deployment.default.db .* Give this PersistentVolumeClaim an \S+ of at least 1/,
+  ],
+  [
+    'a claim that is a hook',
+    [claim(helmHook('pre-install'), 'local-path'), mounting({})],
+    /in the Sync phase. Make this PersistentVolumeClaim an ordinary object/,
+  ],
+  ['a claim before its class', [DISK, claim(wave(-1), 'disk')], /needs StorageClass.disk/],
+  [
+    'an autoscaler before its target',
+    [
+      early('autoscaling/v2', 'HorizontalPodAutoscaler', 'db', {
+        maxReplicas: 2,
+        scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'db' },
+      }),
+      database(),
+    ],
+    /needs its target Deployment.default.db/,
+  ],
+  [
+    'an APIService before its Service',
+    [
+      early('apiregistration.k8s.io/v1', 'APIService', 'v1.example.com', {
+        group: 'example.com',
+        version: 'v1',
+        groupPriorityMinimum: 1,
+        versionPriority: 1,
+        service: { namespace: 'default', name: 'db', port: 443 },
+      }),
+      toYaml('v1', 'Service', 'db', { spec: SERVICE }),
+    ],
+    /needs Service.default.db/,
+  ],
+])('%s blocks the sync', (_, templates, message) => {
+  const run = () =>
+    installManifests(createCluster({ nodes: 1 }), load(ARGO, templates), { within: '10s', assumeMissing: true })
+  expect(run).toThrow(message)
+})
+
+test.each<[name: string, templates: string[]]>([
+  ['a claim in the wave of its pod', [DISK, claim({}, 'disk'), mounting({})]],
+  ['a claim of the default class, which is a guess', [claim(wave(-1)), mounting({})]],
+  ['a claim of a guessed class', [claim(wave(-1), 'disk'), mounting({})]],
+  [
+    'a claim with SkipHealthCheck',
+    [DISK, claim({ 'argocd.argoproj.io/sync-options': 'SkipHealthCheck=true' }, 'disk'), mounting(wave(1))],
+  ],
+  ['a LoadBalancer on a cluster without a cloud', [early('v1', 'Service', 'db', { ...SERVICE, type: 'LoadBalancer' })]],
+])('%s does not hold up the sync', (_, templates) => {
+  const cluster = createCluster({ nodes: 1 })
+  installManifests(cluster, load(ARGO, [...templates, settings('late', wave(2))]), { assumeMissing: true })
+  expect(cluster.exists('configmap', 'late')).toBe(true)
+  expect(cluster.assumptions.map(({ feature }) => feature)).not.toContain('gitops-wait')
+})
+
+test("a later wave waits for a LoadBalancer's address", () => {
+  const cluster = createCluster({ nodes: 1, cloud: 'aws' })
+  const balancer = early('v1', 'Service', 'db', { ...SERVICE, type: 'LoadBalancer' })
+  installManifests(cluster, load(ARGO, [balancer, settings('late', {})]), {})
+  expect(cluster.get('service', 'db')?.status?.loadBalancer?.ingress).toHaveLength(1)
 })
 
 const NEEDS_SECRET = { envFrom: [{ secretRef: { name: 'db' } }] }
