@@ -89,7 +89,6 @@ describe.for([4, 3, 'kubectl'] as const)('with %s', (tool) => {
       const live = listPorts(JSON.parse(runReal('kubectl', 'get', 'service/web', '-n', namespace, '-o', 'json').stdout))
       dropped = listPorts(versions[1] as Service).filter((port) => !live.includes(port))
     }
-    console.log('REAL', tool, context.task.name, isRefused, dropped.join())
 
     const options = { experiments: ['upgrade'], verify: false, lookAhead: 0, cluster: { nodes: 1, zones: 1 } }
     const [base, next] = [await loadManifests(before), await loadManifests(after)]
