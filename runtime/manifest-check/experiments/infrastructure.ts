@@ -95,8 +95,7 @@ export const drain: Experiment = {
   disrupt(run) {
     const { cluster, target: node } = run
     const result = drainNode(run, node)
-    if (result?.exitCode !== 0)
-      return recordBlockedDrain(run, node, result?.stderr.trimEnd().split('\n').slice(-2) ?? [])
+    if (result?.exitCode !== 0) return recordBlockedDrain(run, node, result)
     const waiting = run.settle()
     for (const { id, problem } of waiting) run.measure(id, `${problem} until ${node} is uncordoned`)
     run.facts.push({ type: 'uncordon', atMs: cluster.now, waiting: waiting.map(({ id }) => id) })
@@ -105,11 +104,19 @@ export const drain: Experiment = {
   },
 }
 
-function recordBlockedDrain(run: ExperimentRun, node: string, output: readonly string[]): void {
+/** The kubelet sets the grace period to 0 once the containers have stopped. Only a finalizer holds the pod after that. */
+const isStopping = (pod: Pod): boolean => isTerminating(pod) && pod.metadata.deletionGracePeriodSeconds !== 0
+
+/** @param result Undefined if `kubectl drain` still waits. */
+function recordBlockedDrain(run: ExperimentRun, node: string, result: KubectlResult | undefined): void {
   const { cluster } = run
-  const remaining = listPodsToEvict(cluster, node)
-  if (remaining.length === 0) throw new CannotActError(`${run.description} did not finish, although no pod is left`)
-  for (const pod of remaining) {
+  const remaining = listPodsToEvict(cluster, node).filter((pod) => !isStopping(pod))
+  // A pod with several budgets ends the command at once, and the other pods may not have had their turn.
+  const blocking =
+    result === undefined ? remaining : remaining.filter((pod) => listDisruptionBudgets(cluster, pod).length > 1)
+  if (blocking.length === 0) throw new CannotActError(`${run.description} did not finish, although no pod blocks it`)
+  const output = result?.stderr.trimEnd().split('\n').slice(-2) ?? []
+  for (const pod of blocking) {
     const workload = run.deployed.workloads.find(({ pods }) =>
       pods.some(({ metadata }) => metadata.uid === pod.metadata.uid),
     )

@@ -14,6 +14,7 @@ import { getObjectCondition } from '#runtime/cluster-state/queries/views'
 import { findPodProblem, getContainerStatuses, type Workload } from '#runtime/cluster-state/queries/workloads'
 import { type ClusterView, countRestarts, findReferencedObject } from '../queries/objects.ts'
 import { EXCLUSIVE_ACCESS_MODES } from '../queries/volumes.ts'
+import { type ClosedPort, findClosedPort } from './closed-port.ts'
 import { findDeniedRequest, findFailedCall } from './denied-request.ts'
 
 /** The reasons why a pod cannot be placed, most specific first, each with the scheduler plugins that report it. */
@@ -45,6 +46,8 @@ export interface Symptoms {
   readonly deniedRequest?: FailedConnection | undefined
   /** A call of `dependsOn` that fails a probe or the start of a container. */
   readonly failedCall?: FailedConnection | undefined
+  /** A probed port that stays closed even if the container gets more time. */
+  readonly closedPort?: ClosedPort | undefined
   readonly evidence: readonly string[]
 }
 
@@ -227,6 +230,10 @@ export function observeSymptoms(
   knownReason?: string,
 ): Symptoms {
   const [pod] = listStartingPods(workload)
+  const deniedRequest = pod && findDeniedRequest(cluster, workload, pod)
+  const failedCall = pod && findFailedCall(cluster, pod)
+  // A program that waits for another may listen only afterwards.
+  const isWaiting = (deniedRequest ?? failedCall) !== undefined
   return {
     workload,
     cluster: cluster.fork(),
@@ -234,8 +241,9 @@ export function observeSymptoms(
     ...findRejection(cluster, workload),
     shortage: findShortage(cluster, workload),
     lastLog: readLastLog(cluster, workload),
-    deniedRequest: pod && findDeniedRequest(cluster, workload, pod),
-    failedCall: pod && findFailedCall(cluster, pod),
+    deniedRequest,
+    failedCall,
+    closedPort: pod && !isWaiting ? findClosedPort(cluster, workload, pod) : undefined,
     evidence: listEvidence(cluster, workload, afterRevision),
   }
 }

@@ -206,6 +206,20 @@ function failsLivenessOrStartup(pod: Pod, cluster: ClusterView): boolean {
   )
 }
 
+/** A short report shows only the first line of the evidence, so that line names the port. */
+function describeClosedPort({ stuck: { closedPort }, evidence }: Harm<'stuck'>) {
+  if (closedPort === undefined) return undefined
+  const { container, probe, port, openPorts } = closedPort
+  const instead = openPorts.length > 0 ? `; the image listens on ${openPorts.join(', ')}` : ''
+  return {
+    evidence: [
+      `nothing listens on port ${port}, which the ${probe} probe of container ${container} asks${instead}`,
+      ...evidence,
+    ],
+    fix: "Correct the probe's port. If the real container listens on it, list it under serves in the images option.",
+  }
+}
+
 function adviseOnLivenessProbe(stuck: StuckWorkload): { readonly fix: string; readonly callsOut?: true } {
   const pods = listLivePods(stuck)
   const [advice] = pods.flatMap((pod) => adviseOnProbedDependency(stuck.cluster, pod) ?? [])
@@ -229,9 +243,10 @@ export const failingLivenessProbe = defineRule({
     findStuckWorkloads(
       observation,
       (stuck) => hasReason(stuck, 'Unhealthy') && hasPod(stuck, failsLivenessOrStartup),
-    ).map(({ harm }) => ({ harm, ...adviseOnLivenessProbe(harm.stuck) })),
+    ).map(({ harm }) => ({ harm, ...adviseOnLivenessProbe(harm.stuck), ...describeClosedPort(harm) })),
   fix: "Correct the probe's port and path, or allow more time. If the probe calls another service, take that call out.",
-  patches: (detection) => (detection.callsOut ? [] : patchWorkload(addStartupProbe)(detection)),
+  patches: (detection) =>
+    detection.callsOut || detection.harm.stuck.closedPort ? [] : patchWorkload(addStartupProbe)(detection),
 })
 
 /** If the log shows the value of a Service's `NAME_PORT` variable, the program may have taken it for a setting. */
@@ -405,7 +420,10 @@ export const failingReadinessProbe = defineRule({
   summary: 'A container runs, but its readiness probe keeps failing, or is delayed for longer than the check waits.',
   severity: 'error',
   dependsOnProgram: true,
-  detect: (observation) => [...findStuckWorkloads(observation, failsReadinessProbe), ...findDelayedProbes(observation)],
+  detect: (observation) => [
+    ...findStuckWorkloads(observation, failsReadinessProbe).map(({ harm }) => ({ harm, ...describeClosedPort(harm) })),
+    ...findDelayedProbes(observation),
+  ],
   fix: "Correct the readiness probe's port, path or command.",
 })
 

@@ -22,6 +22,33 @@ const check = (manifests: Manifest[], options: CheckManifestsOptions = {}) =>
   checkManifests(manifests, { ...OPTIONS, ...options }).findings
 const single = web({ replicas: 1 })
 
+describe('a probe whose connection is refused', () => {
+  const tcp = { tcpSocket: { port: 8080 } }
+  const probed = (container: object) => web({ replicas: 1 }, {}, { readinessProbe: undefined, ...container })
+  test.each([
+    [
+      'liveness',
+      probed({ livenessProbe: { httpGet: { port: 8080 } }, readinessProbe: tcp }),
+      '; the image listens on 80',
+    ],
+    ['readiness', probed({ readinessProbe: { grpc: { port: 8080 } } }), '; the image listens on 80'],
+    ['startup', pod('web', {}, { name: 'web', ...script('httpd -f -p 80'), startupProbe: tcp }), ''],
+  ])('says that nothing listens, for a %s probe, and offers no more time', (probe, workload, rest) => {
+    const [finding, ...others] = check([workload], { timeout: '2m' })
+    expect(finding?.evidence[0]).toBe(
+      `nothing listens on port 8080, which the ${probe} probe of container web asks${rest}`,
+    )
+    expect([finding?.patch, others]).toEqual([undefined, []])
+  })
+
+  test('gets a startupProbe if the program listens later', () => {
+    const slow = probed({ ...script('sleep 200; httpd -f -p 8080'), livenessProbe: tcp, readinessProbe: tcp })
+    const [finding] = check([slow], { timeout: '2m' })
+    expect(finding?.evidence[0]).not.toContain('nothing listens')
+    expect(finding?.patch?.description).toContain('startupProbe')
+  })
+})
+
 describe('an address that a policy blocks', () => {
   const denied = [single, service(), networkPolicy()]
   const env = [{ name: 'API_URL', value: 'http://web' }]

@@ -12,6 +12,18 @@ const check = (manifests: Manifest[], experiment: ExperimentName, options: Check
   checkManifests(manifests, { verify: false, cluster: { nodes: 1, zones: 1 }, experiments: [experiment], ...options })
 const saying = (text: string) => ({ message: expect.stringContaining(text) })
 
+test('a drain that overlapping budgets end blames neither a stopping pod nor one that had no turn', () => {
+  const bystander = (name: string) => {
+    const labels = { app: name }
+    const { spec } = Reflect.get(web().spec, 'template')
+    const template = { metadata: { labels }, spec }
+    return object('apps/v1', 'Deployment', { replicas: 2, selector: { matchLabels: labels }, template }, { name })
+  }
+  const manifests = [bystander('api'), web(), bystander('worker'), budget(), budget({}, { name: 'other' })]
+  const { findings } = check(manifests, 'drain', { cluster: { nodes: 2, zones: 1 }, lookAhead: 0 })
+  expect(findings.filter(({ severity }) => severity === 'error')).toMatchObject([{ cause: 'overlapping-budgets' }])
+})
+
 const LONG_JOBS = [
   [1, '24h', [{ cause: 'crash', ...saying('BackoffLimitExceeded') }], []],
   [1, '10m', [{ cause: 'crash' }], []],
