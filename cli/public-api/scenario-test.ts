@@ -9,7 +9,7 @@ import { recordScript } from '../testing/runs/script.ts'
 import type { ScriptStep } from '../testing/runs/types.ts'
 import type { LoadedScenario } from '../testing/test-files/load.ts'
 import { resolveScenarioTestOptions, type ScenarioTestOptions } from '../testing/test-files/scenario-test-options.ts'
-import { referToCheck } from './failed-install.ts'
+import { referToFailedInstall, referToFailedStart } from './failed-install.ts'
 import { withDeepStacks } from './user-frames.ts'
 import { assertVerdict } from './vitest/report.ts'
 
@@ -35,7 +35,9 @@ export async function runScenarioTest(
   const runner = new ScenarioRunner(scenario, setup, (run) => scripts.set(run.cluster, recordScript(run)))
   const runSearch = () => runner.withStrategy((search) => runTaskSync(runLocalSearch(search)))
   const { verdict } = await withDeepStacks(() => around(runSearch))
-  const reference = referToCheck(scenario.options, verdict.failures[0]?.run.error)
+  const [first] = verdict.failures
+  const reference =
+    referToFailedInstall(scenario.options, first?.run.error) ?? (await referToFailedStart(scenario.options, first))
   if (reference !== undefined) throw reference
   await assertVerdict(scenario, verdict, ({ run, ...failure }) => ({
     ...run,

@@ -35,11 +35,16 @@ export function testModelWithReports<M extends AnyStateMachine, S = Cluster>(opt
     const { keepUserFrames, withDeepStacks } = await import('../user-frames.ts')
     try {
       const judged = await withDeepStacks(judge)
+      if ('failed' in judged && judged.failed !== undefined && session === undefined) {
+        const { referToFailedStart } = await import('../failed-install.ts')
+        const reference = await referToFailedStart(options.cluster, judged.verdict.failures[0])
+        if (reference !== undefined) throw reference
+      }
       assertModelVerdict ??= createModelAssertion(options.machine)
       await assertModelVerdict(judged, task)
     } catch (error) {
-      const { referToCheck } = await import('../failed-install.ts')
-      const reference = referToCheck(options.cluster, error)
+      const { referToFailedInstall } = await import('../failed-install.ts')
+      const reference = referToFailedInstall(options.cluster, error)
       if (reference !== undefined) throw reference
       throw keepUserFrames(error)
     }

@@ -48,13 +48,16 @@ checkTest(await loadConfig(import.meta.dirname))
 test('vitest prints one report without frames, gives JUnit the findings of each case, and updates with -u', () => {
   const { node, read } = createProject('vitest')
   const vitest = [join(project, 'node_modules/vitest/vitest.mjs'), 'run']
-  const { status, output } = node([...vitest, '--reporter=default', '--reporter=junit', '--outputFile=junit.xml'])
+  const reporters = ['default', 'junit', 'github-actions'].map((name) => `--reporter=${name}`)
+  const { status, output } = node([...vitest, ...reporters, '--outputFile=junit.xml'])
   expect(status).toBe(1)
   expect(output.match(/^WARNING .*\[[\w-]+/gm)?.map((line) => line.split('[')[1])).toEqual([
     'undeclared-port',
     'dropped-requests',
   ])
   expect(output).not.toMatch(/\.m?js:\d/)
+  // Without the variable GITHUB_ACTIONS, the reporter has one annotation with the whole report.
+  expect(output.match(/^::\w+ .*/gm)).toEqual([expect.stringContaining('dropped-requests')])
   expect(read('junit.xml')).toMatch(
     /rollout".*\s+<failure message="The manifest check found 1 new warning\.[^"]*dropped-requests/,
   )
@@ -66,8 +69,9 @@ test('vitest prints one report without frames, gives JUnit the findings of each 
 test('node:test runs its cases together, and updates with ORRERY_UPDATE=1', () => {
   const { node, read } = createProject('node-test')
   const args = ['--test', '--test-reporter=spec', 'check.test.mjs']
-  const { status, output } = node(args)
+  const { status, output } = node(args, { GITHUB_ACTIONS: 'true' })
   expect(status).toBe(1)
+  expect(output.match(/^::warning file=[^,]*app\.json,line=1,.*dropped-requests/gm)).toHaveLength(1)
   expect(output).toContain('found 2 new warnings, 1 untested object.')
   expect(output).toContain('found 1 new warning. See the case "start".')
 

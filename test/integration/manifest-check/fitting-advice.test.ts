@@ -1,5 +1,6 @@
 /** A finding claims only what the manifests show, and its fix begins with the cause. */
 import { describe, expect, test } from 'vitest'
+import { ManifestCheck } from '#runtime/manifest-check/check-manifests'
 import type { Manifest } from '#runtime/public-api/index'
 import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import {
@@ -23,6 +24,9 @@ const check = (manifests: Manifest[], options: CheckManifestsOptions = {}) =>
 const single = web({ replicas: 1 })
 
 describe('a probe whose connection is refused', () => {
+  /** A report has only verified patches, but `checkTest` prints those of the violations. */
+  const deploy = (workload: Manifest) =>
+    new ManifestCheck([workload], { ...OPTIONS, timeout: '2m' }).run({ experiment: 'deploy' }).violations
   const tcp = { tcpSocket: { port: 8080 } }
   const probed = (container: object) => web({ replicas: 1 }, {}, { readinessProbe: undefined, ...container })
   test.each([
@@ -34,18 +38,18 @@ describe('a probe whose connection is refused', () => {
     ['readiness', probed({ readinessProbe: { grpc: { port: 8080 } } }), '; the image listens on 80'],
     ['startup', pod('web', {}, { name: 'web', ...script('httpd -f -p 80'), startupProbe: tcp }), ''],
   ])('says that nothing listens, for a %s probe, and offers no more time', (probe, workload, rest) => {
-    const [finding, ...others] = check([workload], { timeout: '2m' })
+    const [finding, ...others] = deploy(workload)
     expect(finding?.evidence[0]).toBe(
       `nothing listens on port 8080, which the ${probe} probe of container web asks${rest}`,
     )
-    expect([finding?.patch, others]).toEqual([undefined, []])
+    expect([finding?.patches ?? [], others]).toEqual([[], []])
   })
 
   test('gets a startupProbe if the program listens later', () => {
     const slow = probed({ ...script('sleep 200; httpd -f -p 8080'), livenessProbe: tcp, readinessProbe: tcp })
-    const [finding] = check([slow], { timeout: '2m' })
+    const [finding] = deploy(slow)
     expect(finding?.evidence[0]).not.toContain('nothing listens')
-    expect(finding?.patch?.description).toContain('startupProbe')
+    expect(finding?.patches?.[0]?.description).toContain('startupProbe')
   })
 })
 

@@ -1,8 +1,9 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { SaxesParser } from 'saxes'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { formatJunit } from '#cli/check/junit'
+import { formatSarif } from '#cli/check/sarif'
 import type { ReportedCheck, ReportedFinding } from '#cli/check/types'
 import { checkCommand } from '#cli/commands/check'
 import { replayCommand } from '#cli/commands/replay'
@@ -141,6 +142,13 @@ test('the reports say that images are assumed to exist', () => {
   const files = [junit, sarif, markdown].map((file) => readFileSync(file, 'utf8'))
   for (const text of [JSON.stringify(report), ...files])
     expect(text).toContain('The check assumed that your images exist')
+})
+
+test('SARIF has the path from the root of the repository, wherever the check runs', () => {
+  const root = join(directory, 'repository')
+  mkdirSync(join(root, '.git'), { recursive: true })
+  const findings = [{ ...finding, file: join(root, 'k8s/web.yaml') }]
+  expect(formatSarif({ ...report, findings }, '.', [])).toContain('"uri": "k8s/web.yaml"')
 })
 
 test('SARIF locates each finding', () => {
