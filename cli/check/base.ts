@@ -1,210 +1,148 @@
-/** Loads the version of the input before the change: from other paths, or from the same ones at a Git revision. */
-import { spawnSync } from 'node:child_process'
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs'
-import { tmpdir } from 'node:os'
-import { basename, dirname, join, relative, resolve, sep } from 'node:path'
+/** The flags `--base` and `--base-ref`: the version of the input before the change, and the files that differ. */
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { join, relative, sep } from 'node:path'
 import type { ApiProfile } from '#api/schema/schema'
+import type { LocatedManifest } from '#manifests/problems'
 import { isInside, listFolder } from '../common/confine.ts'
 import { InvalidInputError } from '../common/errors.ts'
-import { readTextFile } from '../common/text-file.ts'
-import { getReleaseName, isChart } from '../helm/render.ts'
+import { collectInputFiles } from '../common/input-files.ts'
+import { isChart } from '../helm/render.ts'
+import type { ConfigFlag } from '../input/config.ts'
 import {
   type BaseInput,
   canBeReadAgain,
   expandInputPaths,
   type InputFlags,
   isStandardInput,
-  loadExpandedPaths,
+  loadManifestPaths,
   type ManifestInput,
   readApplicationTree,
 } from '../input/manifests.ts'
 import { registerUntrustedText } from '../output/filter.ts'
-import { reportSkipped } from '../output/skipped-files.ts'
-import { loadParts, omitDisabledParts } from './repository/parts.ts'
+import { type LoadedPart, loadParts, omitDisabledParts } from './repository/parts.ts'
 import { type RepositoryChange, selectChange } from './repository/select.ts'
 import { listUnreadManifests } from './repository/untested-files.ts'
-import { renameRevisionJob, tryRenderingUpgrade } from './upgrade.ts'
+import type { Revision } from './revision/checkout.ts'
+import { readEarlierConfig, withEarlierConfig } from './revision/earlier-config.ts'
+import { Inputs } from './revision/inputs.ts'
+import {
+  type Application,
+  loadEarlierManifests,
+  loadRevision,
+  tryLoading,
+  type Versions,
+  withRevision,
+} from './revision/load.ts'
+import { Repository } from './revision/repository.ts'
+import { hasCharts, renderApplicationUpgrade } from './upgrade.ts'
 
 interface BaseFlags {
   readonly base?: readonly string[] | undefined
   readonly baseRef?: string | undefined
+  /** What the config file of `baseRef` says. Default: the same paths and flags as now. */
+  readonly earlier?: Application | undefined
 }
 
-/** @throws {InvalidInputError} When a path of `base` is missing, or the revision cannot be read. */
-export function loadBase(
-  paths: readonly string[],
-  profile: ApiProfile,
-  flags: InputFlags & BaseFlags,
-): BaseInput | undefined {
-  if (flags.baseRef !== undefined)
-    return withRevision(flags.baseRef, paths, flags, (existing, previousFlags) =>
-      existing.length === 0
-        ? { problems: [`${paths.join(', ')}: not in ${flags.baseRef}`] }
-        : tryLoadingBaseManifests(() => expandInputPaths(existing), profile, previousFlags),
-    )
-  if (flags.base === undefined) return undefined
-  if (flags.base.some(isStandardInput) && paths.some(isStandardInput))
-    throw new InvalidInputError('--base: standard input is already used for the new manifests; use a file')
-  const roots = expandInputPaths(flags.base)
-  // Both versions need the same Helm release name, or their objects would have different names.
-  const [chart, ...others] = paths.filter(isChart)
-  const isOneChart = chart !== undefined && others.length === 0 && [...roots.keys()].filter(isChart).length === 1
-  const release = flags.release ?? (isOneChart ? getReleaseName(chart) : undefined)
-  return tryLoadingBaseManifests(() => roots, profile, { ...flags, release })
-}
+type Flags = InputFlags & BaseFlags
 
-function tryLoadingBaseManifests(
-  expand: () => ReadonlyMap<string, string>,
-  profile: ApiProfile,
-  flags: InputFlags,
-): BaseInput {
-  try {
-    const roots = expand()
-    const helmFlags = [...roots.keys()].some(isChart) ? {} : { values: [], set: [], release: undefined }
-    return { manifests: loadExpandedPaths(roots, profile, { ...flags, ...helmFlags }).manifests.map(renameRevisionJob) }
-  } catch (error) {
-    if (!(error instanceof InvalidInputError)) throw error
-    return { problems: error.message.split('\n') }
-  }
-}
-
-function runGit(args: readonly string[], env: NodeJS.ProcessEnv = {}) {
-  // Writing an index runs a hook, which a relative `core.hooksPath` takes from the checkout under test.
-  const { error, status, stdout, stderr } = spawnSync('git', ['-c', 'core.hooksPath=/dev/null', ...args], {
-    encoding: 'utf8',
-    env: { ...process.env, ...env },
-  })
-  if (error !== undefined) throw new InvalidInputError(`--base-ref needs git on the PATH: ${error.message}`)
-  return { ok: status === 0, output: (status === 0 ? stdout : stderr).trim() }
-}
-
-function resolveCommit(ref: string): string {
-  const commit = runGit(['rev-parse', '--verify', '--quiet', '--end-of-options', `${ref}^{commit}`])
-  if (commit.ok) return commit.output
-  const isShallow = runGit(['rev-parse', '--is-shallow-repository']).output === 'true'
-  const hasRemoteBranch = runGit(['rev-parse', '--verify', '--quiet', `refs/remotes/origin/${ref}`]).ok
-  const advice = hasRemoteBranch
-    ? `Did you mean origin/${ref}?`
-    : isShallow
-      ? 'This is a shallow clone: fetch the revision first, or set fetch-depth: 0 in actions/checkout.'
-      : 'Name a branch, tag or commit, such as origin/main.'
+function resolveCommit(repository: Repository, ref: string): string {
+  const commit = repository.findCommit(ref)
+  if (commit !== undefined) return commit
+  let advice = 'Name a branch, tag or commit, such as origin/main.'
+  if (repository.isShallow())
+    advice = 'This is a shallow clone: fetch the revision first, or set fetch-depth: 0 in actions/checkout.'
+  if (repository.findCommit(`refs/remotes/origin/${ref}`)) advice = `Did you mean origin/${ref}?`
   throw new InvalidInputError(`--base-ref ${ref}: no such revision. ${advice}`)
 }
 
-/** Writes a commit's files to `folder`. It uses a temporary Git index, so the user's index and files are untouched. */
-function exportCommit(commit: string, root: string, folder: string, index: string): void {
-  for (const args of [
-    ['read-tree', '--no-sparse-checkout', commit],
-    ['checkout-index', '--all', `--prefix=${folder}${sep}`],
-  ]) {
-    const { ok, output } = runGit(['-C', root, '-c', 'core.sparseCheckout=false', ...args], { GIT_INDEX_FILE: index })
-    if (!ok) throw new InvalidInputError(`--base-ref: git ${args[0]} failed: ${output}`)
-  }
-}
-
-/** Calls `load` in a copy of the revision, with those of the paths that exist there. */
-function withRevision<T>(
-  ref: string,
-  paths: readonly string[],
-  flags: InputFlags,
-  load: (paths: readonly string[], flags: InputFlags) => T,
-): T {
-  const toplevel = runGit(['rev-parse', '--show-toplevel'])
-  if (!toplevel.ok) throw new InvalidInputError(`--base-ref needs a Git repository: ${toplevel.output}`)
-  const [root, cwd] = [realpathSync(toplevel.output), realpathSync('.')]
-  const isInRepository = (path: string) =>
-    !isStandardInput(path) && existsSync(path) && isInside(root, realpathSync(path))
-  const outside = paths.find((path) => !isInRepository(path))
+/** Finds the commit in the repository of the manifests. */
+function findCommit(paths: readonly string[], ref: string): Omit<Revision, 'inputs'> {
+  const isLocal = (path: string): boolean => !isStandardInput(path) && existsSync(path)
+  const repository = new Repository(paths.find(isLocal) ?? '.')
+  const outside = paths.find((path) => !isLocal(path) || repository.locate(path) === undefined)
   if (outside !== undefined)
-    throw new InvalidInputError(`--base-ref: ${outside} is not in the repository ${root}; use --base instead`)
-  const commit = resolveCommit(ref)
-  // A path that is a symbolic link now may be a regular file or folder in the base commit, where the link's target may
-  // not exist. Links inside the repository are therefore not resolved.
-  const toRelative = (path: string) => relative(cwd, isInside(root, resolve(path)) ? path : realpathSync(path)) || '.'
-  const inputs = paths.map(toRelative)
-  const values = (flags.values ?? []).map((path) => ({
-    current: resolve(path),
-    previous: isInRepository(path) && toRelative(path),
-  }))
-  const temporary = mkdtempSync(join(tmpdir(), 'orrery-base-'))
-  try {
-    // The copy keeps the repository's folder name, because a chart at its root takes its release name from it.
-    const copy = join(temporary, 'tree', basename(root))
-    const counterpart = join(copy, relative(root, cwd))
-    mkdirSync(counterpart, { recursive: true })
-    exportCommit(commit, root, copy, join(temporary, 'index'))
-    copyChartDependencies(root, copy)
-    // The copy needs a `.git` entry: it marks the root for Flux and Argo CD paths, and gives access to the Git remotes.
-    writeFileSync(join(copy, '.git'), `gitdir: ${runGit(['rev-parse', '--absolute-git-dir']).output}\n`)
-    const chartCache = flags.chartCache && resolve(flags.chartCache)
-    process.chdir(counterpart)
-    const existing = inputs.filter((path) => existsSync(path))
-    const valuesFiles = values.flatMap(({ current, previous }) => {
-      if (previous && existsSync(previous)) return previous
-      // A values file that Git does not have, such as one with secrets, is the same for both versions.
-      if (!previous || !isTracked(root, current)) return current
-      reportSkipped(previous, `not in ${ref}, so the version before the change is rendered without it`)
-      return []
-    })
-    return load(existing, { ...flags, chartCache, values: valuesFiles })
-  } finally {
-    process.chdir(cwd)
-    rmSync(temporary, { recursive: true, force: true })
-  }
+    throw new InvalidInputError(
+      `--base-ref: ${outside} is not in the repository ${repository.root}; use --base instead`,
+    )
+  return { repository, commit: resolveCommit(repository, ref) }
 }
 
-const isTracked = (root: string, path: string): boolean =>
-  runGit(['-C', root, 'ls-files', '--error-unmatch', '--', path]).ok
+/** @param read The paths that the present version has read. */
+function findRevision(paths: readonly string[], ref: string, read: Iterable<string>): Revision {
+  const found = findCommit(paths, ref)
+  return { ...found, inputs: new Inputs(found.repository, read) }
+}
 
 /**
- * Copies the untracked archives of `helm dependency build` into the copy of the base revision, if `Chart.lock` is
- * unchanged. Charts with local dependencies are skipped, because their sources may have changed.
+ * Returns the config file's application as that file described it at `--base-ref`.
+ *
+ * @param typed The flags without the config file's settings.
  */
-function copyChartDependencies(root: string, copy: string): void {
-  const archives = runGit(['-C', root, 'ls-files', '-z', '--others', '--', ':(glob)**/charts/*.tgz']).output
-  for (const archive of archives.split('\0').filter(Boolean)) {
-    const [now, then] = [root, copy].map((folder) => join(folder, archive, '../../Chart.lock')) as [string, string]
-    const hasSameLock = [now, then].every((lock) => existsSync(lock)) && readTextFile(now) === readTextFile(then)
-    const isLocal = hasSameLock && readTextFile(now).includes('file://')
-    const folder = dirname(join(copy, archive))
-    const staysInside = (path: string) => !existsSync(path) || isInside(realpathSync(copy), realpathSync(path))
-    if (hasSameLock && !isLocal && [folder, dirname(folder)].every(staysInside))
-      cpSync(join(root, archive), join(copy, archive))
-  }
+export async function findEarlierApplication(
+  present: Application,
+  typed: Flags & ConfigFlag,
+): Promise<Application | undefined> {
+  const { baseRef, loadedConfig } = typed
+  if (baseRef === undefined || loadedConfig === undefined) return undefined
+  const { repository, commit } = findCommit(present.paths, baseRef)
+  return withEarlierConfig(present, typed, await readEarlierConfig(repository, commit, loadedConfig))
 }
 
-/** Loads the manifests before the change, and renders the current charts as an upgrade. @throws As `loadBase`. */
-export function loadChange(
+/**
+ * @param manifests Those of the present version.
+ * @param read The paths that the present version has read.
+ * @throws {InvalidInputError} When a path of `base` is missing, or the revision cannot be read.
+ * @internal
+ */
+export function loadBase(
   paths: readonly string[],
   profile: ApiProfile,
-  flags: InputFlags & BaseFlags,
-  { manifests }: ManifestInput,
-): Pick<ManifestInput, 'base' | 'upgraded'> {
-  const base = loadBase(paths, profile, flags)
-  const roots = base === undefined || !paths.every(canBeReadAgain) ? undefined : expandInputPaths(paths)
-  if (roots === undefined || !manifests.some(({ source }) => source?.chart !== undefined)) return { base }
-  const render = () => loadExpandedPaths(roots, profile, { ...flags, isUpgrade: true }).manifests
-  return { base, upgraded: tryRenderingUpgrade(render) }
+  flags: Flags,
+  manifests: readonly LocatedManifest[] = [],
+  read: Iterable<string> = paths,
+): BaseInput {
+  const present = { paths, flags }
+  const { base = [], baseRef, earlier = present } = flags
+  if (baseRef === undefined) {
+    if (base.some(isStandardInput) && paths.some(isStandardInput))
+      throw new InvalidInputError('--base: standard input is already used for the new manifests; use a file')
+    // A wrong path is a mistake on the command line, and no problem of the base.
+    expandInputPaths(base)
+    return tryLoading(() => loadEarlierManifests({ paths: base, flags }, present, profile))
+  }
+  const loaded = loadRevision(findRevision(paths, baseRef, read), { earlier, present }, profile, manifests)
+  const { base: input = { problems: [`${paths.join(', ')}: not in ${baseRef}`] }, fetchCommands } = loaded
+  if ('manifests' in input) return input
+  return { problems: [...input.problems, ...fetchCommands.map((command) => `To get what it lacks, run: ${command}`)] }
+}
+
+/** Loads the manifests. With a base, it also loads that, and renders the charts as an upgrade. @throws As `loadBase`. */
+export function loadChange(paths: readonly string[], profile: ApiProfile, given: Flags): ManifestInput {
+  if (given.base === undefined && given.baseRef === undefined) return loadManifestPaths(paths, profile, given)
+  const renderedCharts = new Map<string, string>()
+  const flags = { ...given, renderedCharts }
+  const present = { paths, flags }
+  const earlier = given.earlier ? { ...given.earlier, flags: { ...given.earlier.flags, renderedCharts } } : present
+  const read = new Set<string>()
+  const input = collectInputFiles(
+    (path) => read.add(path),
+    () => loadManifestPaths(paths, profile, flags),
+  )
+  const base = loadBase(paths, profile, { ...flags, earlier }, input.manifests, read)
+  if ('problems' in base || !hasCharts(input.manifests) || !paths.every(canBeReadAgain)) return { ...input, base }
+  const upgraded = renderApplicationUpgrade(present, base.manifests, profile, (load) => {
+    const { base: basePaths = [], baseRef } = given
+    if (baseRef !== undefined) return withRevision(findRevision(paths, baseRef, read), { earlier, present }, load)
+    return basePaths.every(canBeReadAgain) ? load({ paths: basePaths, flags }) : []
+  })
+  return { ...input, base, upgraded }
 }
 
 /** Lists the files that differ between a folder and its base, by their paths from that folder. */
 function listChangedFiles(root: string, { base: [baseRoot = root] = [], baseRef }: BaseFlags): string[] {
   if (baseRef !== undefined) {
-    const top = runGit(['rev-parse', '--show-toplevel']).output
-    const tracked = runGit(['-C', top, 'diff', '--name-only', '--no-renames', '-z', resolveCommit(baseRef), '--'])
-    const added = runGit(['-C', top, 'ls-files', '--others', '--exclude-standard', '-z'])
-    const files = `${tracked.output}\0${added.output}`.split('\0').filter(Boolean)
-    return files.map((file) => relative(realpathSync(root), join(realpathSync(top), file)))
+    const { repository, commit } = findCommit([root], baseRef)
+    return repository.listChangedFiles(commit).map((file) => relative(realpathSync(root), file))
   }
   const list = (folder: string) => listFolder(folder, folder).files.map((file) => relative(folder, file))
   const [now, then] = [new Set(list(root)), new Set(list(baseRoot))]
@@ -226,11 +164,7 @@ function listChangedInputs(root: string, flags: BaseFlags): string[] {
 const isFolder = (path: string) => statSync(path, { throwIfNoEntry: false })?.isDirectory() && !isChart(path)
 
 /** For an input that is checked as a whole, lists the changed manifests in its folders that it does not read. */
-export function listUnreadChanges(
-  paths: readonly string[],
-  profile: ApiProfile,
-  flags: InputFlags & BaseFlags,
-): string[] {
+export function listUnreadChanges(paths: readonly string[], profile: ApiProfile, flags: Flags): string[] {
   const { base = [], baseRef } = flags
   return paths.flatMap((root, i) => {
     const counterpart = base.slice(i, i + 1)
@@ -255,22 +189,51 @@ export function listUnreadChanges(
 export function loadRepositoryChange(
   paths: readonly string[],
   profile: ApiProfile,
-  given: InputFlags & BaseFlags,
+  given: Flags,
 ): RepositoryChange | undefined {
   const { base = [], baseRef, values, set, release } = given
   const hasBase = baseRef !== undefined || base.length === 1
   const [root, ...others] = paths
   if (root === undefined || others.length > 0 || !hasBase || ![root, ...base].every(isFolder)) return undefined
   if (values?.length || set?.length || release) return undefined
+  const present = { paths, flags: given }
+  const { earlier = present } = given
+  const usesHelmFlags = earlier.flags.values?.length || earlier.flags.set?.length || earlier.flags.release
+  if (earlier.paths.join() !== root || usesHelmFlags) return undefined
   const renderedCharts = new Map<string, string>()
-  const load = ([folder]: readonly string[], flags: InputFlags) =>
+  const load = ({ paths: [folder], flags }: Application): LoadedPart[] =>
     folder === undefined ? [] : loadParts(folder, profile, { ...flags, renderedCharts })
-  const previous = baseRef === undefined ? load(base, given) : withRevision(baseRef, paths, given, load)
-  const current = load(paths, given)
+  const read = new Set<string>()
+  const current = collectInputFiles(
+    (path) => read.add(path),
+    () => load(present),
+  )
+  const previous =
+    baseRef === undefined
+      ? load({ paths: base, flags: given })
+      : loadPartsOfRevision(findRevision(paths, baseRef, read), { earlier, present }, load)
   const before = omitDisabledParts(previous, current)
   const after = omitDisabledParts(current, previous)
   const hasSeveral = [before, after].some((parts) => parts.some(({ name }) => name !== parts[0]?.name))
   const hasSubfolder = after.some(({ origin }) => origin !== '.')
   if (!(hasSeveral || hasSubfolder) || before.length === 0) return undefined
   return selectChange(root, before, after, listChangedInputs(root, given))
+}
+
+function loadPartsOfRevision(
+  revision: Revision,
+  versions: Versions,
+  load: (application: Application) => LoadedPart[],
+): LoadedPart[] {
+  // The copy of the revision is gone by the time that a part is rendered again.
+  const renderAgain = (key: string, installed: readonly LocatedManifest[]) =>
+    withRevision(revision, versions, (copy) =>
+      load(copy).flatMap((part) => (part.key === key ? part.renderUpgrade(installed) : [])),
+    )
+  return withRevision(revision, versions, (copy, { restorePaths }) =>
+    load(copy).map((part) => ({
+      ...restorePaths(part),
+      renderUpgrade: (installed) => renderAgain(part.key, installed),
+    })),
+  )
 }

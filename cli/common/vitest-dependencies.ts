@@ -10,6 +10,7 @@ import { existsSync } from 'node:fs'
 import { dirname, resolve, sep } from 'node:path'
 import type { WorkerGlobalState } from 'vitest'
 import { observeManifestReads } from './manifest-reads.ts'
+import { isInRevisionFolder } from './revision-folder.ts'
 
 /** Vitest replaces the state between test files, so it is looked up each time. */
 const findWorker = (): WorkerGlobalState | undefined => Reflect.get(globalThis, '__vitest_worker__')
@@ -26,6 +27,7 @@ export function addVitestDependencies(paths: Iterable<string>): void {
   const { dependencies } = worker
   const importLists = worker.config.isolate ? [] : listImportsOfUserModules(worker)
   for (const path of paths) {
+    if (isInRevisionFolder(path)) continue
     const id = findExistingPath(resolve(path)).replaceAll(sep, '/')
     dependencies.add(id)
     addedPaths.add(id)

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import type { ApiProfile } from '#api/schema/schema'
 import { isBuiltInGroup } from '#api/versions/other-releases'
+import { isInRevisionFolder } from '../common/revision-folder.ts'
 import { runTool, withTemporaryFolder } from '../common/run-tool.ts'
 import { registerUntrustedText } from '../output/filter.ts'
 import { printErrorLine } from '../output/terminal.ts'
@@ -38,6 +39,7 @@ export function reportTemplateCapabilities(
   profile: ApiProfile,
   supplied: readonly string[] = [],
 ): void {
+  if (isInRevisionFolder(chart)) return
   const checks = listUnmetChecks(files, [...listServedApis(profile), ...supplied])
   reportUnservedVersions(chart, checks, profile)
   reportMissingAddons(chart, checks, 'name them with --api-versions (the option apiVersions of loadManifests)')

@@ -4,11 +4,8 @@
  */
 
 import { resolve } from 'node:path'
-import { groupBy } from '#actor-model/base/collections'
-import { guessPlural } from '#api/meta/plural'
-import { type ApiProfile, findResourceByKind } from '#api/schema/schema'
-import { createPlaceholderCrd } from '#manifests/custom-kinds'
-import { readUnvalidatedManifests, withCrds } from '#manifests/manifests'
+import type { ApiProfile } from '#api/schema/schema'
+import { readUnvalidatedManifests } from '#manifests/manifests'
 import { getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ReleasePlan } from '#runtime/cluster/helm/chart-release'
@@ -20,6 +17,7 @@ import { readIgnoreRules } from './ignore.ts'
 import { openPlanFolder } from './plan-folder.ts'
 import { runHelm } from './process.ts'
 import { getReleaseName, type HelmOptions, withSafeChart } from './render.ts'
+import { withKindsOf } from './served-kinds.ts'
 import { answerViewRequest } from './view.ts'
 
 /**
@@ -45,7 +43,7 @@ export function planChartRelease(
     ...values.map((file) => `--values=${file}`),
     ...set.map((value) => `--set=${value}`),
   ]
-  const profile = withKindsOf([...manifests, ...listAddOnObjects(options)], served)
+  const profile = withKindsOf(manifests, served, options.apiVersions)
   const reader = { profile, nowMs: 0, revision: 1, find: () => undefined, list: () => [] }
   const run = (location: string) =>
     runHelm(['install', ...flags, '--', name, resolve(location)], (request) =>
@@ -70,25 +68,4 @@ function toReleasePlan({ manifest = '', hooks = [], info, ...rest }: Release, pr
   // The times of the dry run come from the wall clock.
   const release = { ...rest, hooks: tests, info: { ...info, first_deployed: '', last_deployed: '' } }
   return { release, templates: Object.fromEntries(templates) }
-}
-
-/** Returns an object of each API of the option `apiVersions`, which a template may insist on. */
-function listAddOnObjects({ apiVersions = [] }: HelmOptions): ManifestObject[] {
-  return apiVersions
-    .flatMap((each) => each.split(','))
-    .flatMap((api) => {
-      const [group = '', version, kind = 'Placeholder'] = api.split('/')
-      if (version === undefined || !group.includes('.')) return []
-      const object = { apiVersion: `${group}/${version}`, kind, metadata: { name: '' } }
-      return { resource: `${guessPlural(kind)}.${group}`, object }
-    })
-}
-
-/** Adds the CRDs among the manifests, and placeholders for the other kinds, because Helm refuses an unknown kind. */
-function withKindsOf(manifests: readonly ManifestObject[], served: ApiProfile): ApiProfile {
-  const objects = manifests.map(({ object }) => object)
-  const profile = withCrds(objects, served)
-  const unserved = manifests.filter(({ object }) => !findResourceByKind(profile, object.apiVersion, object.kind))
-  const crds = groupBy(unserved, ({ resource }) => resource).map((each) => createPlaceholderCrd(each, undefined).object)
-  return withCrds(crds, profile)
 }

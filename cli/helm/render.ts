@@ -11,6 +11,7 @@ import { memoize } from '#base/collections/memoize'
 import { parseYamlDocument } from '#base/encoding/go-yaml'
 import type { ManifestText } from '#manifests/manifests'
 import { getYamlNodeOffset, getYamlString, type ManifestSource } from '#manifests/problems'
+import type { ManifestObject } from '#protocol/kubectl'
 import { redactHelmLine } from '#runtime/cluster/helm/credentials'
 import { listFileCredentials } from '#runtime/inspection/redaction/credential-values'
 import { type FolderListing, isFile, isInside, listFolder } from '../common/confine.ts'
@@ -33,6 +34,7 @@ import {
   writeValues,
 } from './release-settings.ts'
 import { indexTemplate } from './template-lines.ts'
+import { planChartUpgrade } from './upgrade-plan.ts'
 import { createVariationDetector } from './varying-templates.ts'
 
 export interface HelmOptions extends InputPermissions {
@@ -56,7 +58,11 @@ export interface HelmOptions extends InputPermissions {
   /**
    * Caches Helm's output, so that an unchanged chart with random values is equal in both versions. @internal
    */
-  readonly renderedCharts?: Map<string, string>
+  readonly renderedCharts?: Map<string, string> | undefined
+  /** With `isUpgrade`, the objects that the cluster has, which `lookup` then finds. @internal */
+  readonly installed?: readonly ManifestObject[]
+  /** Receives the command that fetches the missing chart of a Flux or Argo CD object, by its ID. @internal */
+  readonly missingCharts?: Map<string, string>
   /** Refuses a chart with an unsafe link instead of skipping the link, so that no test passes on a part of it. @internal */
   readonly needsWholeChart?: boolean
 }
@@ -122,12 +128,18 @@ export function renderChart(
   const secretValues = quiet ? [] : [...listDefaultCredentials(files), ...listGivenCredentials(options, settings)]
   for (const value of secretValues) getOutputRedactor().learnValue(value)
   const run = (location: string, valuesFlags: readonly string[] = []) => {
-    const { renderedCharts, values = [], set, namespace, release = getReleaseName(chart), isUpgrade } = options
+    const { renderedCharts, values = [], set, namespace = 'default', release = getReleaseName(chart) } = options
+    const installed = options.isUpgrade ? options.installed : undefined
+    const isUpgrade = options.isUpgrade === true && installed === undefined
     const names = files.map((file) => relative(chart, file))
     const digests = renderedCharts && [...files, ...values].map((file) => hash('sha256', readFileSync(file)))
     const key = JSON.stringify([names, digests, set, flags, namespace, release, isUpgrade, settings])
-    const output = renderedCharts?.get(key) ?? runHelmTemplate(chart, [...flags, ...valuesFlags], location, options)
-    renderedCharts?.set(key, output)
+    const args = [...toReleaseFlags(options), ...valuesFlags, '--', release, resolve(location)]
+    const templateArgs = [...(isUpgrade ? ['--is-upgrade'] : []), ...flags, ...args]
+    const installation = renderedCharts?.get(key) ?? runHelmTemplate(chart, templateArgs, options)
+    renderedCharts?.set(key, installation)
+    const upgrade = { chart, files, name: release, namespace, args, installation, apiVersions: options.apiVersions }
+    const output = installed ? planChartUpgrade({ ...upgrade, installed }, profile, settings) : installation
     const isServerSide = tryCall(getHelmVersion)?.major === 4
     const facts = { ...(secretValues.length > 0 && { secretValues }), ...(isServerSide && { isServerSide }) }
     return splitOutput(chart, files, output, facts).filter(({ text }) => !isOnlyTest(text))
@@ -209,24 +221,14 @@ export const getHelmCapabilities = (
   apiVersions: overrides.apiVersions?.join() || [...listServedApis(profile), ...(options.apiVersions ?? [])].join(),
 })
 
-function runHelmTemplate(chart: string, flags: readonly string[], location: string, options: HelmOptions): string {
-  const { namespace = 'default', values = [], set = [], release = getReleaseName(chart) } = options
-  const output = runTool(
-    chart,
-    'helm',
-    [
-      'template',
-      ...(options.isUpgrade ? ['--is-upgrade'] : []),
-      `--namespace=${namespace}`,
-      ...values.map((file) => `--values=${file}`),
-      ...set.map((value) => `--set=${value}`),
-      ...flags,
-      '--',
-      release,
-      resolve(location),
-    ],
-    options,
-  )
+const toReleaseFlags = ({ namespace = 'default', values = [], set = [] }: HelmOptions): string[] => [
+  `--namespace=${namespace}`,
+  ...values.map((file) => `--values=${file}`),
+  ...set.map((value) => `--set=${value}`),
+]
+
+function runHelmTemplate(chart: string, args: readonly string[], options: HelmOptions): string {
+  const output = runTool(chart, 'helm', ['template', ...args], options)
   if (output !== undefined) return output
   throw new InvalidInputError(
     `${chart}: this is a Helm chart, but helm is not on the PATH. Install it (https://helm.sh), or pass the rendered manifests.`,
@@ -294,13 +296,14 @@ export function listMissingDependencies(chart: string): string[] {
     .filter((name) => !present.some((entry) => entry === name || entry.startsWith(`${name}-`)))
 }
 
-/** Reads the dependencies of a `Chart.yaml`, with their lines. */
-function listDependencies(file: string) {
+/** Reads the dependencies of a `Chart.yaml` or a `Chart.lock`, with their lines. */
+export function listDependencies(file: string) {
   const lineCounter = new LineCounter()
   const list =
     isFile(file) && parseYamlDocument(readDecodedFile(file), { dialect: 'strings', lineCounter }).get('dependencies')
   return (isSeq(list) ? list.items : []).filter(isMap).map((node) => ({
     name: getYamlString(node, 'name'),
+    version: getYamlString(node, 'version'),
     alias: getYamlString(node, 'alias'),
     repository: getYamlString(node, 'repository'),
     line: lineCounter.linePos(getYamlNodeOffset(node)).line,

@@ -26,7 +26,7 @@ import {
 } from './manifests.ts'
 
 /** Helm reads `--values` as a line of CSV, and takes each entry for a URL, for standard input or for a file. */
-const HELM_READS_ANOTHER_FILE = /[,"\r\n]|^[a-z][a-z\d+.-]+:|^\s*-\s*$/i
+export const HELM_READS_ANOTHER_FILE = /[,"\r\n]|^[a-z][a-z\d+.-]+:|^\s*-\s*$/i
 
 const NEEDS_CHART = 'needs a Helm chart under "manifests": a folder with Chart.yaml, or a .tgz'
 

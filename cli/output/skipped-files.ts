@@ -1,4 +1,5 @@
 /** Tells the user which input files were not read. */
+import { isInRevisionFolder } from '../common/revision-folder.ts'
 import { registerUntrustedText } from './filter.ts'
 import { printErrorLine } from './terminal.ts'
 
@@ -6,6 +7,7 @@ import { printErrorLine } from './terminal.ts'
 const reportedLines = new Set<string>()
 
 export function reportSkipped(path: string, reason: string): void {
+  if (isInRevisionFolder(path)) return
   registerUntrustedText(path)
   const line = `Skipping ${path}: ${reason}`
   if (!reportedLines.has(line)) printErrorLine(line)

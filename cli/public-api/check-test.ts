@@ -24,9 +24,11 @@ import {
   NOT_STARTED_LINE,
   type ReportStyle,
 } from '../check/suite/format.ts'
-import { listProblems, type Problem, toRefusalProblems } from '../check/suite/problems.ts'
+import { byLabel, listProblems, type Problem, toRefusalProblems } from '../check/suite/problems.ts'
 import { listOmissibleObjects, mayBeNeededToStart, omitConsequences } from '../check/suite/remainder.ts'
 import { listSuiteExperiments, type RefusedRun, runSuite, type SuiteRun } from '../check/suite/run.ts'
+import { prepareUpgrade, testUpgrade, type UpgradeResult } from '../check/suite/upgrade/case.ts'
+import { formatUpgradeLines } from '../check/suite/upgrade/format.ts'
 import { CONFIG_ORIGIN, type ConfigOrigin } from '../input/config.ts'
 import { isVerboseRequested } from '../output/assumptions.ts'
 import { filterText, withRedactor } from '../output/filter.ts'
@@ -105,14 +107,18 @@ function judgeQuietCase({ results, settings }: SuiteRun, experiment: ExperimentN
   return { status: 'skipped', reason: runs.length === 0 ? `it needs ${needs}` : 'it could test no workload' }
 }
 
-function judgeCases(run: SuiteRun, style: ReportStyle): CaseOutcome[] {
+/** @param upgrade Undefined if that case was not selected, or if the application does not start. */
+function judgeCases(run: SuiteRun, upgrade: UpgradeResult | undefined, style: ReportStyle): CaseOutcome[] {
   const { experiments } = run
-  const problems = listProblems(run)
+  const problems = [...(upgrade?.problems ?? []), ...listProblems(run)].sort(byLabel)
   const format = (listed: readonly Problem[]): string[] => [
     ...formatProblems(listed, style),
     ...formatWaysOut(listed, run, style),
   ]
-  const closingLines = formatClosingLines(run, style, problems.length > 0)
+  const closingLines = [
+    ...formatUpgradeLines(upgrade, run, style),
+    ...formatClosingLines(run, style, problems.length > 0),
+  ]
   // A reporter may hide the console output of a test that has passed.
   if (problems.length === 0) printErrorLine(closingLines.join('\n'))
   // A problem of no selected case, such as a failed start in a filtered run, belongs to the first one.
@@ -123,6 +129,8 @@ function judgeCases(run: SuiteRun, style: ReportStyle): CaseOutcome[] {
   let first: { name: string; error: Error } | undefined
   return experiments.map((experiment): CaseOutcome => {
     const own = problems.filter((problem) => listCases(problem).includes(experiment))
+    if (own.length === 0 && experiment === 'upgrade' && upgrade !== undefined)
+      return upgrade.skipReason === undefined ? { status: 'passed' } : { status: 'skipped', reason: upgrade.skipReason }
     if (own.length === 0) return judgeQuietCase(run, experiment)
     if (first !== undefined) return { status: 'failed', error: createCheckError(format(own)), problems: [], first }
     first = { name: getCaseName(experiment), error: createCheckError([...format(problems), ...closingLines]) }
@@ -143,7 +151,7 @@ async function runRemainder(
   omitted: readonly string[],
 ): Promise<SuiteRun | undefined> {
   try {
-    const run = await runSuite(app, origin, experiments, false, omitted)
+    const run = await runSuite(app, origin, experiments, false, { omitted })
     if ('refusals' in run) return undefined
     if (hasFailedToStart(run.results, run.settings)) return omitted.some(mayBeNeededToStart) ? undefined : run
     return run.report.coverage.workloads > 0 ? run : undefined
@@ -201,13 +209,17 @@ export function createCheckCases(
   const getStyle = (): ReportStyle => ({ updateCommand, isVerbose: isVerboseRequested() })
   const judge = async (experiments: readonly ExperimentName[], isUpdate: boolean): Promise<CaseOutcome[]> => {
     try {
-      const run = await runSuite(app, origin, experiments, isUpdate)
+      // The baseline needs the base too, so every selection of cases loads it.
+      const prepared = all.includes('upgrade') ? await prepareUpgrade(app, origin) : undefined
+      const run = await runSuite(app, origin, experiments, isUpdate, { change: prepared?.change })
       const style = getStyle()
       const blocking = listBlockingProblems(run)
       const omitted = listOmissibleObjects(blocking)
       const rest = omitted.length > 0 ? await runRemainder(app, origin, experiments, omitted) : undefined
       if (rest !== undefined) return judgeRemainder(blocking, rest, style)
-      return 'refusals' in run ? judgeRefusal(run, experiments, style) : judgeCases(run, style)
+      if ('refusals' in run) return judgeRefusal(run, experiments, style)
+      const mayUpgrade = prepared && experiments.includes('upgrade') && !hasFailedToStart(run.results, run.settings)
+      return judgeCases(run, mayUpgrade ? await testUpgrade(prepared, run) : undefined, style)
     } catch (thrown) {
       const error = filterError(keepUserFrames(thrown instanceof Error ? thrown : new Error(String(thrown))))
       return experiments.map((_, i) =>

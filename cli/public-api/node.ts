@@ -3,6 +3,7 @@
  *
  * @module kube-orrery/node
  */
+import { resolve } from 'node:path'
 import * as v from 'valibot'
 import { checkArguments } from '#actor-model/options/arguments'
 import {
@@ -31,6 +32,7 @@ import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { redactUsageError } from '#runtime/inspection/redaction/redact-usage-error'
 import type { RecordedTrace } from '#runtime/inspection/trace/trace'
 import { InvalidInputError } from '../common/errors.ts'
+import { collectInputFiles } from '../common/input-files.ts'
 import { enableHelm } from '../helm/program.ts'
 import type { HelmOptions } from '../helm/render.ts'
 import {
@@ -175,9 +177,14 @@ async function readConfiguredOptions(folder: string, loadOptions: LoadConfigOpti
     ...(namespace && { namespace }),
     ...(provided && { provided }),
   }
-  const flags = { ...helmOptions, loadedConfig: config, needsWholeChart: true }
+  const renderedCharts = config.values.check?.baseRef === undefined ? undefined : new Map<string, string>()
+  const flags = { ...helmOptions, loadedConfig: config, needsWholeChart: true, renderedCharts }
   const profile = getConfiguredProfile(options)
-  const input = loadNamedOrConfiguredManifests(new Map(), profile, flags)
+  const read = new Set<string>()
+  const input = collectInputFiles(
+    (path) => read.add(resolve(path)),
+    () => loadNamedOrConfiguredManifests(new Map(), profile, flags),
+  )
   const { manifests, releasePlans = {} } = withConfiguredReleases(input, profile, flags)
   for (const [key, plan] of Object.entries(releasePlans)) loadedReleases.set(key, toChartRelease(plan))
   const objects = toTransformedObjects(manifests, namespace, transform)
@@ -185,7 +192,7 @@ async function readConfiguredOptions(folder: string, loadOptions: LoadConfigOpti
   const app: ConfiguredOptions & { readonly [CONFIG_ORIGIN]: () => ConfigOrigin } = {
     ...options,
     ...(manifests.length > 0 && { manifests: objects }),
-    [CONFIG_ORIGIN]: () => ({ config, manifests, app, loadOptions, loadedJson }),
+    [CONFIG_ORIGIN]: () => ({ config, manifests, app, loadOptions, loadedJson, read, renderedCharts }),
   }
   return app
 }

@@ -31,13 +31,17 @@ export interface LoadedPart extends Pick<InputPart, 'origin' | 'paths' | 'namesp
   readonly problem: string | undefined
   /** The load error without file positions, for comparing the failures of two versions. */
   readonly failure: unknown
-  /** Renders the part again as `helm upgrade` would, if it has a chart. */
-  renderUpgrade(): readonly LocatedManifest[]
+  /** Renders the part again as `helm upgrade` would in a cluster with these objects, if it has a chart. */
+  renderUpgrade(installed: readonly LocatedManifest[]): readonly LocatedManifest[]
 }
 
 /** Lists the folders above a path that is relative to the root, ending with `.`. */
 export const listParents = (file: string): string[] =>
   file === '.' ? [] : [dirname(file), ...listParents(dirname(file))]
+
+/** The folder `.` is in no path of a message. */
+const omitFolder = (message: string, folder: string): string =>
+  folder === '.' ? message : message.replaceAll(join(folder, sep), '')
 
 export function loadParts(root: string, profile: ApiProfile, flags: InputFlags): LoadedPart[] {
   const toRelative = (path: string) => relative(toRealPath(root), toRealPath(path)) || '.'
@@ -68,9 +72,9 @@ export function loadParts(root: string, profile: ApiProfile, flags: InputFlags):
     const paths = part.paths.map(toRelative)
     const name = id === undefined ? origin : `${id} (${origin})`
     registerUntrustedText([name, paths])
-    const renderUpgrade = () => {
+    const renderUpgrade = (installed: readonly LocatedManifest[]) => {
       if (!manifests.some(({ source }) => source?.chart !== undefined)) return [...definitions, ...manifests]
-      const upgraded = parse(part.render({ ...flags, isUpgrade: true }))
+      const upgraded = parse(part.render({ ...flags, isUpgrade: true, installed }))
       if (upgraded.problem !== undefined) throw new InvalidInputError(upgraded.problem)
       return [...definitions, ...upgraded.manifests]
     }
@@ -84,10 +88,7 @@ export function loadParts(root: string, profile: ApiProfile, flags: InputFlags):
       manifests: [...definitions, ...manifests],
       isUnlisted: listParents(origin).some((folder) => findKustomization(join(root, folder)) !== undefined),
       problem,
-      failure: [
-        invalidFields,
-        part.error?.message.replaceAll(join(toRelativePath(toRealPath(root)), sep), '').replaceAll(join(root, sep), ''),
-      ],
+      failure: [invalidFields, [toRelativePath(toRealPath(root)), root].reduce(omitFolder, part.error?.message ?? '')],
       renderUpgrade,
     }
   })

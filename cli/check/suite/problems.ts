@@ -3,7 +3,7 @@
 import { groupBy } from '#actor-model/base/collections'
 import type { ExperimentName } from '#runtime/cluster/config/check-settings'
 import { hasFailedToStart, isAcceptable } from '#runtime/manifest-check/baseline/compare'
-import { getCauseKey, type Occurrence } from '#runtime/manifest-check/change/compare-with-base'
+import { getCauseKey, type Occurrence, type RunOutcome } from '#runtime/manifest-check/change/compare-with-base'
 import { formatExperimentJob, listOccurrences, matchesSuppression } from '#runtime/manifest-check/report'
 import { longerOutage } from '#runtime/manifest-check/rules/longer-outage'
 import type { Violation } from '#runtime/manifest-check/types'
@@ -37,11 +37,15 @@ function getLabel(occurrence: Occurrence): Problem['label'] {
   return isAcceptable(occurrence) ? 'WARNING' : 'ERROR'
 }
 
-const byLabel = (a: Pick<Problem, 'label'>, b: Pick<Problem, 'label'>): number =>
+export const byLabel = (a: Pick<Problem, 'label'>, b: Pick<Problem, 'label'>): number =>
   LABELS.indexOf(a.label) - LABELS.indexOf(b.label)
 
+interface JudgedRuns extends Pick<SuiteRun, 'settings' | 'comparison'> {
+  readonly results: readonly RunOutcome[]
+}
+
 /** Lists the new violations, and the errors that are suppressed without a reason. */
-function listFailingOccurrences({ results, settings, comparison }: SuiteRun): Occurrence[] {
+export function listFailingOccurrences({ results, settings, comparison }: JudgedRuns): Occurrence[] {
   const { active, suppressed } = listOccurrences(results, settings)
   const explained = settings.suppress.filter(hasReason)
   const isExplained = (occurrence: Occurrence): boolean =>
@@ -55,7 +59,7 @@ function listFailingOccurrences({ results, settings, comparison }: SuiteRun): Oc
   return [...active.filter((each) => !comparison?.isAccepted(each)), ...unexplained]
 }
 
-function listFindings(occurrences: readonly Occurrence[]): Problem[] {
+export function listFindings(occurrences: readonly Occurrence[]): Problem[] {
   // A workload that only waits for another has a warning, which is labelled as an error too. Its cause comes first.
   const rank = ({ violation }: Occurrence): number => Number(violation.severity !== 'error')
   const labelled = occurrences
@@ -97,7 +101,7 @@ function toFailure(diagnostic: Diagnostic, object: string, experiments: readonly
 }
 
 /** Lists the runs that broke off, such as by the crash of a controller. */
-function listBrokenRuns({ results }: SuiteRun): Problem[] {
+export function listBrokenRuns({ results }: Pick<JudgedRuns, 'results'>): Problem[] {
   const endings = results.flatMap(({ job, result }) =>
     [...result.failures, ...result.inconclusive].map((diagnostic) => ({ job, diagnostic })),
   )

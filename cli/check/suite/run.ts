@@ -14,6 +14,7 @@ import { readManifestsToApply } from '#runtime/cluster/install/read-manifests'
 import { isManifestRefusal } from '#runtime/cluster/install/refused-manifests'
 import { type ClusterOptions, omitSetupOptions } from '#runtime/cluster-state/options/options'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
+import type { BaselineOptions } from '#runtime/manifest-check/baseline/compare'
 import { EMPTY_BASELINE } from '#runtime/manifest-check/baseline/entries'
 import { ManifestCheck } from '#runtime/manifest-check/check-manifests'
 import { type CheckOutcome, coordinateCheck } from '#runtime/manifest-check/coordinate'
@@ -35,6 +36,7 @@ import { hasReason } from '../format.ts'
 const DEFAULT_EXPERIMENTS: readonly ExperimentName[] = [
   'deploy',
   'reapply',
+  'upgrade',
   'rollout',
   'pod-loss',
   'drain',
@@ -44,11 +46,12 @@ const DEFAULT_EXPERIMENTS: readonly ExperimentName[] = [
 /** An experiment announces itself unless the last announcement is more recent than this. */
 const PROGRESS_INTERVAL_MS = 2_000
 
-/** Lists the experiments that become test cases. `upgrade` needs an earlier version, which only `orrery check` has. */
+/** Lists the experiments that become test cases. `upgrade` needs to know the deployed branch. */
 export function listSuiteExperiments({ config }: ConfigOrigin): ExperimentName[] {
-  const { experiments, customExperiments = [] } = config.values.check ?? {}
+  const { experiments, customExperiments = [], baseRef } = config.values.check ?? {}
   const chosen = experiments ?? [...DEFAULT_EXPERIMENTS, ...customExperiments.map(({ name }) => name)]
-  return listSelectedExperiments({ customExperiments, experiments: chosen }).filter((name) => name !== 'upgrade')
+  const selected = listSelectedExperiments({ customExperiments, experiments: chosen })
+  return selected.filter((name) => name !== 'upgrade' || baseRef !== undefined)
 }
 
 export interface SuiteRun extends CheckOutcome<ExperimentResult> {
@@ -57,6 +60,7 @@ export interface SuiteRun extends CheckOutcome<ExperimentResult> {
   /** The experiments whose cases were selected. `deploy` has run even if it is not among them. */
   readonly experiments: readonly ExperimentName[]
   readonly file: BaselineFile
+  readonly cluster: ClusterOptions
 }
 
 /** The result if the manifests could not be installed. */
@@ -65,7 +69,11 @@ export interface RefusedRun {
 }
 
 /** Returns the objects to install. A copy of a loaded object has lost its file and line, and gets them back. */
-function readApplication(app: ClusterOptions, { config, manifests: loaded }: ConfigOrigin, omitted: readonly string[]) {
+export function readApplication(
+  app: ClusterOptions,
+  { config, manifests: loaded }: ConfigOrigin,
+  omitted: readonly string[],
+) {
   const { namespace = 'default' } = app
   if (app.manifests === undefined)
     throw new InvalidInputError(`${config.file}: there is nothing to check. List your manifests under "manifests".`)
@@ -114,21 +122,24 @@ function createBatch(check: ManifestCheck, experiments: readonly ExperimentName[
 }
 
 /**
- * Deploys once, runs the experiments, and compares them with the baseline file, or updates it.
+ * Deploys once, runs the experiments, and compares them with the baseline file, or updates it. It leaves out `upgrade`,
+ * which has a deployment of its own and no baseline: see upgrade/case.ts.
  *
- * @param omitted The objects to leave out, as `Kind/namespace/name`.
+ * @param options.omitted The objects to leave out, as `Kind/namespace/name`.
  * @throws {UsageError} When the options, the manifests or the baseline file are invalid.
  */
 export async function runSuite(
   app: ClusterOptions,
   origin: ConfigOrigin,
-  experiments: readonly ExperimentName[],
+  selected: readonly ExperimentName[],
   isUpdate: boolean,
-  omitted: readonly string[] = [],
+  { omitted = [], change }: { readonly omitted?: readonly string[] } & Pick<BaselineOptions, 'change'> = {},
 ): Promise<SuiteRun | RefusedRun> {
   const configured = origin.config.values.check
+  const experiments = selected.filter((name) => name !== 'upgrade')
+  const planned = ['deploy', ...experiments]
   // Only an experiment that the user has asked for by name must find something to act on.
-  const named = configured?.experiments && experiments
+  const named = configured?.experiments && planned
   const settings = resolveCheckSettings({
     ...configured,
     experiments: named,
@@ -144,7 +155,7 @@ export async function runSuite(
   const cluster = { ...omitSetupOptions(app), provided }
   let check: ManifestCheck
   try {
-    check = new ManifestCheck(manifests, { ...settings, experiments, cluster })
+    check = new ManifestCheck(manifests, { ...settings, experiments: planned, cluster })
   } catch (error) {
     const refusals = isManifestRefusal(error) ? listRefusals(manifests, cluster, settings) : []
     if (refusals.length === 0) throw error
@@ -153,7 +164,8 @@ export async function runSuite(
   const baseline = {
     stored: stored ?? EMPTY_BASELINE,
     experiments,
-    isUpdate,
+    isUpdate: isUpdate && experiments.length > 0,
+    change,
     objects: [...manifests.map(getId), ...omitted],
     excuses: settings.suppress.filter(hasReason),
     redact: redactSecrets,
@@ -167,5 +179,5 @@ export async function runSuite(
   const refusals = mayLackReference ? listRefusals(manifests, cluster, settings) : []
   if (refusals.length > 0) return { refusals }
   const file = saveBaseline(path, stored, outcome.comparison)
-  return { ...outcome, origin, settings, experiments, file }
+  return { ...outcome, origin, settings, experiments: selected, file, cluster }
 }

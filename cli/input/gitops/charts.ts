@@ -10,6 +10,7 @@ import { visitArchive } from '../../helm/chart-schemas.ts'
 import type { ReleaseSettings } from '../../helm/release-settings.ts'
 import { isChart, listMissingDependencies, renderChart } from '../../helm/render.ts'
 import { createOutputFolder } from '../../output/files.ts'
+import { quoteForShell } from '../../output/shell.ts'
 import type { RepositoryPath } from './repository.ts'
 import type { Definition, RenderContext } from './types.ts'
 
@@ -33,7 +34,7 @@ export interface Release extends ReleaseSettings {
 export type ReadChartFiles = () => ReadonlyMap<string, Buffer>
 
 /** Returns Helm's repository cache folder, as `helm env HELM_REPOSITORY_CACHE` would print it. */
-function getHelmCacheFolder(): string {
+export function getHelmCacheFolder(): string {
   const { HELM_REPOSITORY_CACHE, HELM_CACHE_HOME, XDG_CACHE_HOME } = process.env
   const ownCaches = join(homedir(), process.platform === 'darwin' ? 'Library/Caches' : '.cache')
   const caches = XDG_CACHE_HOME || (process.platform === 'win32' ? tmpdir() : ownCaches)
@@ -41,12 +42,21 @@ function getHelmCacheFolder(): string {
 }
 
 /** Finds the newest matching `NAME-VERSION.tgz`, as `helm pull` names it. */
-function findArchive(folder: string, { name, version }: RemoteChart): string | undefined {
+export function findArchive(folder: string, { name, version }: RemoteChart): string | undefined {
   const versions = (existsSync(folder) ? readdirSync(folder) : [])
     .filter((file) => file.startsWith(`${name}-`) && file.endsWith('.tgz'))
     .map((file) => file.slice(name.length + 1, -'.tgz'.length))
   const best = versions.includes(version) ? version : maxSatisfying(versions, version.replaceAll(',', ' '))
   return best === null ? undefined : join(folder, `${name}-${best}.tgz`)
+}
+
+/** Returns the command with which a user puts a chart into a folder. */
+export function formatPullCommand({ repository = '', name, version }: RemoteChart, folder: string): string {
+  // A dependency can name a repository of `helm repo add`, as `@NAME` or `alias:NAME`.
+  const prefix = repository.replace(/^(@|alias:)|\/$/g, '')
+  const location = /^https?:/.test(repository) ? [name, '--repo', repository] : [`${prefix}/${name}`]
+  const pull = ['helm', 'pull', ...location, '--version', version, '--destination', folder].map(quoteForShell).join(' ')
+  return existsSync(folder) ? pull : `mkdir -p ${quoteForShell(folder)} && ${pull}`
 }
 
 function pullChart(chart: RemoteChart, folder: string, { options }: RenderContext): string | undefined {
@@ -90,14 +100,16 @@ export function renderLocalChart(chart: RepositoryPath, release: Release, contex
 export function renderRemoteChart(
   chart: RemoteChart,
   getRelease: (readFiles: ReadChartFiles) => Release,
-  { file, line }: Definition,
+  { id, file, line }: Definition,
   context: RenderContext,
 ): ManifestText[] {
-  const { chartCache } = context.options
+  const { chartCache, missingCharts } = context.options
   return withTemporaryFolder((temporary) => {
     const path =
       findArchive(chartCache ?? getHelmCacheFolder(), { ...chart, name: posix.basename(chart.name) }) ??
       pullChart(chart, chartCache ?? temporary, context)
+    if (path === undefined && chart.repository !== undefined)
+      missingCharts?.set(id, formatPullCommand(chart, chartCache ?? getHelmCacheFolder()))
     if (path === undefined)
       throw new UnavailableSourceError(
         `the chart ${chart.name} ${chart.version} is not in the chart cache; pass --chart-cache or --allow-remote${chart.advise?.() ?? ''}`,

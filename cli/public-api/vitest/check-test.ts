@@ -17,7 +17,8 @@ const placeIn = (file: string) => ({ stacks: [{ method: '', file, line: 1, colum
 
 /**
  * Declares vitest cases that run the manifest check on every workload of your application: `start`, `reapply`,
- * `rollout`, `pod-loss`, `drain` and `node-loss`. The `check` section of the config file has their settings.
+ * `rollout`, `pod-loss`, `drain` and `node-loss`. The `check` section of the config file has their settings. With
+ * `check.baseRef`, the case `upgrade` tests your change against the deployed version in Git.
  *
  * A case fails on an error, and on a warning, an untested object or a longer outage that `orrery.baseline.yaml` does not
  * have. `vitest -u` writes that file beside the config file. See docs/reference/baseline.md.

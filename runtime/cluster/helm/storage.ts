@@ -130,7 +130,7 @@ export class ReleaseStorage {
 }
 
 /** Returns the Secret that stores a revision. */
-export function encodeRelease(release: Release, program: HelmProgram): ApiObject {
+export function encodeRelease(release: Release, program: Pick<HelmProgram, 'gzip'>): ApiObject {
   const { name, namespace, version, info } = release
   const labels = { name, owner: 'helm', status: info.status, version: String(version) }
   // Helm encodes the archive itself, before the API encodes the Secret's data.

@@ -2,6 +2,7 @@
 
 import { formatFieldPaths } from '#base/collections/field-changes'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
+import { describeRefusedChange } from '../change/refused-change.ts'
 import { getInput } from '../observation/observation.ts'
 import { defineRule, listHarmOf } from './rule.ts'
 
@@ -26,12 +27,14 @@ export const updateRejected = defineRule({
     listHarmOf(observation, 'rejection').map((harm) => {
       const object = getInput(observation).objects.find((each) => getId(each) === harm.object)
       const advice = object && ADVICE_BY_KIND[object.kind]
-      if (advice === undefined) return { harm }
       const { fields } = harm
+      const detail = describeRefusedChange(observation, harm.object, fields)
+      if (advice === undefined) return { harm, detail }
       const changes = formatFieldPaths(fields)
       const changesClaims = fields.some((path) => path.startsWith('spec.volumeClaimTemplates'))
       return {
         harm,
+        detail,
         evidence: fields.length > 0 ? [`The upgrade changes ${changes}`, ...harm.evidence] : harm.evidence,
         fix: ['Correct what the error names.', advice, ...(changesClaims ? [CLAIM_TEMPLATE_ADVICE] : [])].join(' '),
       }

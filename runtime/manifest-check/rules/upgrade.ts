@@ -187,8 +187,14 @@ export const deletedData = defineRule({
         evidence: ['The change removes the CRD from your manifests'],
         fix: 'Keep the definition, or exempt it from pruning in an earlier change.',
       }))
-    const common = { property: 'completes', assumption: findPruningAssumption(prunings) } as const
-    return [...findDeletedClaims(observation), ...definitions].map((each) => ({ ...common, ...each }))
+    // A chart may be pruned together with plain manifests, whose fate is unknown.
+    const isCertain = ({ object, workload }: { object: string; workload?: string }): boolean =>
+      prunings.some((each) => each.isCertain && [object, workload].includes(getManifestId(each.manifest)))
+    return [...findDeletedClaims(observation), ...definitions].map((each) => ({
+      property: 'completes' as const,
+      assumption: isCertain(each) ? undefined : findPruningAssumption(prunings),
+      ...each,
+    }))
   },
   fix: 'Keep the claim and its namespace under their old names, and keep mounting it.',
 })
