@@ -35,7 +35,7 @@ interface LoadedUpgrade {
   readonly change?: ChangedObjects
 }
 
-export type PreparedUpgrade = LoadedUpgrade | { readonly result: UpgradeResult; readonly change?: undefined }
+export type PreparedUpgrade = LoadedUpgrade | { readonly result: UpgradeResult; readonly change?: ChangedObjects }
 
 type Environment = Pick<Upgrade, 'settings' | 'cluster'>
 
@@ -90,7 +90,8 @@ export async function prepareUpgrade(app: ClusterOptions, origin: ConfigOrigin):
       )
     const history = new History(app, origin)
     const base = await loadBase(history, origin.config.values.check?.baseRef ?? '')
-    if (typeof base === 'string') return { result: skip(base) }
+    // A commit that changes no input must not pair the workloads that earlier commits have removed and added.
+    if (typeof base === 'string') return { result: skip(base), change: { removed: [], added: [] } }
     return {
       history,
       base,

@@ -1,4 +1,5 @@
 /** The cases of `checkTest` without a test runner around them, and the same baseline under `orrery check`. */
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -303,6 +304,29 @@ test('an update keeps the downtime of a workload whose error is suppressed witho
   const { messages } = await runCases({ isUpdate: true })
   expect(messages[0]).toMatch(/has not accepted this downtime.*\n {2}Deployment\/default\/web: rollout 0s → \d+s$/m)
   expect(readFileSync(baselineFile(), 'utf8')).toContain(figures)
+})
+
+test('with a base, an unknown workload is paired only with one that the same change removes', async () => {
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], { cwd: folder })
+  const commit = (name: string) => {
+    writeProject([named(name, {})], { experiments: ['upgrade', 'pod-loss'], baseRef: 'main' })
+    git('add', '.')
+    git('commit', '--quiet', '--allow-empty', '--message', name)
+  }
+  vi.stubEnv('ORRERY_BASE_REF', '')
+  git('init', '--quiet', '--initial-branch', 'main')
+  writeFileSync(
+    baselineFile(),
+    'format: 1\nexperiments: [pod-loss]\ndowntime: { Deployment/default/db: { pod-loss: 0s } }\n',
+  )
+  commit('db')
+  commit('store')
+  expect((await runCases({ only: 'pod-loss' })).messages[0]).toContain('the vanished Deployment/default/db')
+  for (const name of ['store', 'cache']) {
+    commit(name)
+    expect((await runCases({ only: 'pod-loss' })).statuses).toEqual({ 'pod-loss': 'passed' })
+  }
 })
 
 test('a filtered update keeps the entries of the other cases', async () => {
