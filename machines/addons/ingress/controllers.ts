@@ -93,6 +93,8 @@ export interface RouteSettings extends Partial<Pick<RouteController, 'addAfterMs
   readonly controller?: RouteControllerId
   /** The cloud's controller for an Ingress that names none. */
   readonly defaultController?: RouteControllerId
+  /** The GatewayClasses of the cluster option, which have no objects. */
+  readonly gatewayClasses?: readonly { readonly name: string; readonly controller?: string }[]
 }
 export const ROUTE_SETTINGS_ANNOTATION = 'orrery.dev/route-settings'
 

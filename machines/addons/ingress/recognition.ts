@@ -44,7 +44,7 @@ const hasForeignPattern = ({ spec }: Ingress): boolean =>
 /** Applies the option `ingress` to the row that `recognize` finds. */
 function applySettings(list: ListObjects, recognize: (settings: RouteSettings) => RouteController): RouteController {
   const settings = readRouteSettings(list)
-  const { controller, defaultController: _, ...overrides } = settings
+  const { controller, defaultController: _, gatewayClasses: __, ...overrides } = settings
   const recognized = recognize(settings)
   // An option that agrees with the class keeps what else the class tells, such as that an ALB is EKS Auto Mode's.
   const isReplaced = controller !== undefined && controller !== recognized.id
@@ -56,7 +56,7 @@ export const recognizeIngressController = (list: ListObjects, ingress: Ingress):
 
 /** @param key The Gateway as `namespace/name`. One that does not exist has an unknown controller. */
 export const recognizeGatewayController = (list: ListObjects, key: string): RouteController =>
-  applySettings(list, () => findGatewayRow(list, key))
+  applySettings(list, (settings) => findGatewayRow(list, key, settings))
 
 /** Whether an Ingress is known to be for the ingress-nginx that the simulator installs, so that nothing is assumed. */
 export function isKnownIngressNginx(list: ListObjects, ingress: Ingress): boolean {
@@ -75,14 +75,15 @@ function findIngressRow(list: ListObjects, ingress: Ingress, { defaultController
   return ROUTE_CONTROLLERS[defaultController ?? (hasForeignPattern(ingress) ? 'unknown' : 'ingress-nginx')]
 }
 
-function findGatewayRow(list: ListObjects, key: string): RouteController {
+function findGatewayRow(list: ListObjects, key: string, { gatewayClasses }: RouteSettings): RouteController {
   const gateways = list(GATEWAYS) as readonly Gateway[]
   const gateway = gateways.find(({ metadata }) => `${metadata.namespace}/${metadata.name}` === key)
   if (gateway === undefined) return ROUTE_CONTROLLERS.unknown
   const className = gateway.spec?.gatewayClassName
   const classes = list(GATEWAY_CLASSES) as readonly (ApiObject & { spec?: { controllerName?: string } })[]
   const declared = classes.find(({ metadata }) => metadata.name === className)?.spec?.controllerName
-  const named = findController([declared, className, ...listAnnotationKeys(gateway)])
+  const listed = gatewayClasses?.find(({ name }) => name === className)?.controller
+  const named = findController([declared ?? listed, className, ...listAnnotationKeys(gateway)])
   // ingress-nginx has no Gateway API, so a class `nginx` belongs to NGINX Gateway Fabric.
   return named === undefined || named.id === 'ingress-nginx' ? ROUTE_CONTROLLERS.unknown : named
 }

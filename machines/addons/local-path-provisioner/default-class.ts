@@ -13,7 +13,7 @@ import {
   defineActor,
   writeDisk,
 } from '#actor-model/contract'
-import { CSI_DRIVERS } from '#api/storage/attachment'
+import { guessPlural } from '#api/meta/plural'
 import {
   buildCreateRequest,
   getErrorReason,
@@ -29,7 +29,7 @@ import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
 export interface DefaultStorageClassInput {
   readonly apiserver: ApiServerAddress
   readonly user: UserInfo
-  /** A cloud's CSIDriver and StorageClasses. Default: the local-path class `standard`. */
+  /** A cloud's CSIDriver, and the cluster's classes. Default: the local-path class `standard`. */
   readonly objects?: readonly ApiObject[] | undefined
 }
 
@@ -69,7 +69,7 @@ export const defaultStorageClassMachine = setup({
   actions: {
     'create next object': effect(({ apiserver, user, objects }) => {
       const object = objects[0] as ApiObject
-      const resource = object.kind === 'CSIDriver' ? CSI_DRIVERS : 'storageclasses.storage.k8s.io'
+      const resource = `${guessPlural(object.kind)}.${object.apiVersion.split('/')[0]}`
       return call(apiserver, buildCreateRequest(user, toObjectRequestTarget(resource, object), object))
     }),
     'advance to next object': update(({ objects }) => ({ objects: objects.slice(1) })),

@@ -76,6 +76,9 @@ function* findDumpConflicts(options: ResolvedClusterOptions): Conflicts {
   for (const name of ['cloud', 'zones', 'nodePools'] as const)
     if (isSet(options[name]))
       yield [[name], 'cannot be used when the cluster starts from exported objects, whose Nodes have their own labels']
+  for (const name of ['storageClasses', 'ingressClasses', 'priorityClasses'] as const)
+    if (options[name] !== undefined)
+      yield [[name], 'cannot be used when the cluster starts from exported objects, which include their own classes']
 }
 
 function* findCloudConflicts(options: ResolvedClusterOptions): Conflicts {

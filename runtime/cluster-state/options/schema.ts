@@ -48,6 +48,13 @@ import { findOtherXStateVersion, formatOtherXStateVersion } from '#runtime/actor
 import type { ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest, ManifestsOrPaths } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
+import {
+  apiGroupsSchema,
+  gatewayClassesSchema,
+  ingressClassesSchema,
+  priorityClassesSchema,
+  storageClassesSchema,
+} from './class-options.ts'
 import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema, type ResolvedNodePool } from './node-options.ts'
 import { providedSchema } from './provided.ts'
 import { featureGatesSchema, kubernetesVersionSchema } from './version-options.ts'
@@ -365,6 +372,30 @@ const clusterFieldsSchema = closedObject({
    * own provisioner or attacher. Default true.
    */
   csi: v.optional(booleanSchema, true),
+
+  /**
+   * All StorageClasses of your cluster that your manifests do not define, such as
+   * `[{ name: 'gp3', provisioner: 'ebs.csi.aws.com', default: true }]`. Default: `standard`, or those of the cloud.
+   */
+  storageClasses: v.optional(storageClassesSchema),
+  /**
+   * All IngressClasses of your cluster that your manifests do not define, such as
+   * `[{ name: 'alb', controller: 'ingress.k8s.aws/alb' }]`. Default: `nginx`, if the option `ingress` is on.
+   */
+  ingressClasses: v.optional(ingressClassesSchema),
+  /** The PriorityClasses of your cluster, such as `[{ name: 'batch', value: 100 }]`. Default: only Kubernetes' own. */
+  priorityClasses: v.optional(priorityClassesSchema),
+  /**
+   * All GatewayClasses of your cluster, such as `[{ name: 'istio', controller: 'istio.io/gateway-controller' }]`. With
+   * the option `provided`, the set-up fails if a Gateway names a class that neither this list nor the manifests have.
+   * Default: any class is accepted.
+   */
+  gatewayClasses: v.optional(gatewayClassesSchema),
+  /**
+   * The API groups of all CRDs of your cluster, such as `['cert-manager.io']`. With the option `provided`, the set-up
+   * fails on a custom resource of another group, unless the manifests have its CRD. Default: any group is accepted.
+   */
+  apiGroups: v.optional(apiGroupsSchema),
 
   /**
    * Runs only etcd and kube-apiserver, like envtest: no controllers, scheduler or nodes. Requests take no simulated

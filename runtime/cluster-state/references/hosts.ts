@@ -46,7 +46,7 @@ const LIST_VARIABLE = /(hosts|brokers?|nodes|peers|addrs|addresses|endpoints|dsn
 const NO_HOST =
   /^(true|false|yes|no|on|off|none|null|nil|auto|all|any|default|disabled|unused|local|placeholder|unix|localhost(\..*)?)$/
 /** Domains for private networks and for examples. `shop.local` is no attempt to name the Service `shop`. */
-const PRIVATE_DOMAIN = /^(local|localhost|localdomain|lan|home|corp|intranet|consul|test|example|invalid|tld)$/
+export const PRIVATE_DOMAIN = /^(local|localhost|localdomain|lan|home|corp|intranet|consul|test|example|invalid|tld)$/
 const REPLICA_NAME = /^(.+)-\d+$/
 
 /** Whether the form of a word and the name of its variable leave no doubt that the word is a host. */
@@ -181,7 +181,8 @@ const SOCKET_CALL = /\b(?:create_connection|connect|connect_ex)\(\s*\(\s*\\?["']
 const listSocketAddresses = (command: ConfigurationText): ConfigurationText[] =>
   [...command.text.matchAll(SOCKET_CALL)].map(([, host, port]) => ({ ...command, text: `tcp://${host}:${port}` }))
 
-function listHosts(history: ObjectHistory, pod: Pod): HostMention[] {
+/** Lists the hosts to which the pod's settings say that it connects. */
+export function listHosts(history: Pick<ObjectHistory, 'find'>, pod: Pod): HostMention[] {
   // The files of Secrets are mostly keys and credentials for what is outside the cluster.
   const volumes =
     pod.spec.volumes?.filter((each) => listProjections(each).every(({ kind }) => kind === 'configmap')) ?? []

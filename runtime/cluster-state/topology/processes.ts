@@ -34,7 +34,8 @@ import { getHostIp } from './addresses.ts'
 import { listClusterControllers, listStoredCustomResources } from './controllers.ts'
 import { getNodesFromClusterDump } from './dump.ts'
 import { getCloudInstance, withNodePlacement } from './node-placement.ts'
-import { getCloudStorageObjects, getCsiControllerFlags } from './storage.ts'
+import { listInitialClasses } from './classes.ts'
+import { getCsiControllerFlags } from './storage.ts'
 import { FAKE_NODE_PREFIX, getControlPlaneEndpoint, type ProcessInputFactories } from './topology.ts'
 
 const getDiskBytes = ({ capacity }: KubeletInput): number | undefined =>
@@ -103,7 +104,7 @@ export const createProcessInputFactories = (options: ResolvedClusterOptions, pow
   defaultClass: (host) => ({
     apiserver: kubeApiserverActor.at(host),
     user: ADMIN_USER,
-    objects: getCloudStorageObjects(options),
+    objects: listInitialClasses(options),
   }),
   kubeProxy: (host) => ({
     node: host,

@@ -67,7 +67,7 @@ import { withAddons } from './addon-topology.ts'
 import { buildCloudApiInput, buildCloudControllerManagerInput } from './cloud-topology.ts'
 import { getNodesFromClusterDump } from './dump.ts'
 import { listUnavoidableTaints } from './node-placement.ts'
-import { getCloudStorageObjects } from './storage.ts'
+import { listInitialClasses } from './classes.ts'
 
 /** A host and the processes that it starts at boot. */
 export interface HostBootPlan {
@@ -223,8 +223,7 @@ function createControlPlaneUnits(
 
 /** A cluster restored from a dump uses the dump's StorageClasses. */
 const needsDefaultStorageClass = (options: ResolvedClusterOptions): boolean =>
-  (options.localVolumes || getCloudStorageObjects(options) !== undefined) &&
-  getNodesFromClusterDump(options.objects).size === 0
+  listInitialClasses(options).length > 0 && getNodesFromClusterDump(options.objects).size === 0
 
 const createWorkerUnits = (
   host: string,
@@ -308,19 +307,22 @@ function createCloudControllerManagerUnits(host: string, options: ResolvedCluste
 
 const ingressInstallerActor = defineActor<AddonInstallerProtocol>('ingress-installer')
 
-function toRouteSettings({ ingress, cloud }: ResolvedClusterOptions): RouteSettings {
+function toRouteSettings({ ingress, cloud, gatewayClasses }: ResolvedClusterOptions): RouteSettings {
   const { addAfter, removeAfter, ...others } = typeof ingress === 'object' ? ingress : {}
   return {
     ...others,
     ...(addAfter !== undefined && { addAfterMs: addAfter }),
     ...(removeAfter !== undefined && { removeAfterMs: removeAfter }),
     ...(cloud === 'gcp' && { defaultController: 'gke' }),
+    ...(gatewayClasses && { gatewayClasses }),
   }
 }
 
 function createIngressInstallerUnit(options: ResolvedClusterOptions): HostUnitInput {
   const type = options.cloud === undefined ? 'NodePort' : 'LoadBalancer'
-  const requests = buildIngressInstallRequests(type, listUnavoidableTaints(options), toRouteSettings(options))
+  const requests = buildIngressInstallRequests(type, listUnavoidableTaints(options), toRouteSettings(options)).filter(
+    ({ resource }) => options.ingressClasses === undefined || resource !== 'ingressclasses.networking.k8s.io',
+  )
   const input = { apiserver: getControlPlaneEndpoint(options), requests }
   return createHostServiceUnit(
     ingressInstallerActor.at('workstation'),

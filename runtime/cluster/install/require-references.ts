@@ -28,6 +28,7 @@ import { OPERATOR_ADDRESS } from '#runtime/faults/senders'
 import { findGrantOf } from './late-objects.ts'
 import type { ProvidedObject } from './provided.ts'
 import type { InstallTarget } from './target.ts'
+import { listUnlistedNeeds } from './unlisted.ts'
 
 /** Thrown when manifests need an object or a key that neither they, nor the cluster, nor `provided` has. */
 export class MissingReferenceError extends FailedCommandError {
@@ -64,9 +65,11 @@ export function requireReferences(
   const unmet = listUnmetReferences(cluster, manifests, declared, placeholders).filter(
     ({ isTolerated }) => !(isTolerated && assumesTolerated),
   )
-  if (unmet.length === 0) return
+  // A real cluster has its own CRDs and classes.
+  const unlisted = assumesTolerated || cluster.reader.mirror ? [] : listUnlistedNeeds(cluster.options, manifests)
+  if (unmet.length + unlisted.length === 0) return
   const declaredObjects = declared.flatMap(({ placeholder }) => placeholder?.object ?? [])
-  throw new MissingReferenceError(listReferenceProblems(unmet, manifests, declaredObjects))
+  throw new MissingReferenceError([...listReferenceProblems(unmet, manifests, declaredObjects), ...unlisted])
 }
 
 /** Lists what manifests need and nothing has, apart from what a container or an operator is expected to create. */

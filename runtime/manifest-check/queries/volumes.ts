@@ -60,7 +60,9 @@ export function usesDefaultStorage(
     const { namespace } = object.metadata
     const { volumeName = '', storageClassName } = findReferencedObject(cluster, 'pvc', name, namespace)?.spec ?? {}
     const volume = cluster.get('persistentvolumes').find(({ metadata }) => metadata.name === volumeName)
-    const isChosen = input.has(`PersistentVolume/${volumeName}`) || input.has(`StorageClass/${storageClassName}`)
+    const isListed = cluster.options.storageClasses?.some((each) => each.name === storageClassName)
+    const isChosen =
+      isListed || input.has(`PersistentVolume/${volumeName}`) || input.has(`StorageClass/${storageClassName}`)
     return volume !== undefined && volume.spec?.csi === undefined && !isChosen
   })
 }
