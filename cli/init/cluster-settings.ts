@@ -7,10 +7,11 @@
 
 import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { matchesLabelSelector } from '#api/selectors/selector'
+import type { KubernetesVersion } from '#api/versions/releases'
 import { computePodRequests } from '#machines/control-plane/kube-scheduler/framework/resources'
 import type { ApiObject, core } from '#protocol/objects'
 import type { NodePool } from '#runtime/cluster-state/options/node-options'
-import { resolveClusterOptions } from '#runtime/cluster-state/options/options'
+import { type ClusterOptions, resolveClusterOptions } from '#runtime/cluster-state/options/options'
 import { listContainers } from '#runtime/cluster-state/queries/pod-templates'
 import { findCloud } from './cloud.ts'
 import { groupNodeLabels, HOSTNAME_LABEL, type NodeGroup, REGION_LABEL, ZONE_LABEL } from './node-labels.ts'
@@ -19,24 +20,51 @@ import { describeObject, listWorkloads, type Workload } from './workloads.ts'
 /** A value for the config file, with the comment that says why it is there. */
 export interface Explained<T> {
   readonly value: T
-  readonly reason: string
+  readonly reason?: string
+  /** Set for an entry of a list that would probably hide a mistake, so that it is only offered in a comment. */
+  readonly isDoubtful?: boolean
+  /** Set for a node pool that the real cluster does not show. */
+  readonly isGuessed?: boolean
 }
+
+type Entries<Option extends keyof ClusterOptions> = readonly Explained<
+  Extract<ClusterOptions[Option], readonly unknown[]>[number]
+>[]
 
 /** An option is absent if its default fits. */
 export interface ClusterSettings {
+  readonly kubernetesVersion?: Explained<KubernetesVersion>
   readonly cloud?: Explained<string>
   readonly zones?: Explained<number>
   readonly nodes?: Explained<number>
   readonly capacity?: Explained<Readonly<Record<string, string>>>
   readonly images?: Explained<readonly ImageBehaviour[]>
   readonly nodePools?: readonly Explained<NodePool>[]
+  readonly storageClasses?: Entries<'storageClasses'>
+  readonly ingressClasses?: Entries<'ingressClasses'>
+  readonly priorityClasses?: Entries<'priorityClasses'>
+  readonly gatewayClasses?: Entries<'gatewayClasses'>
+  readonly apiGroups?: Entries<'apiGroups'>
+  readonly externalHosts?: Entries<'externalHosts'>
+}
+
+/** One value, or a list whose entries have a line each. */
+export type Setting = Explained<unknown> | readonly Explained<unknown>[]
+
+export const isList = (setting: Setting): setting is readonly Explained<unknown>[] => Array.isArray(setting)
+
+/** Returns the options as a config file with these settings has them, which is without the doubtful entries. */
+export function toClusterOptions(settings: ClusterSettings): ClusterOptions {
+  const toValue = (setting: Setting) =>
+    isList(setting) ? setting.filter(({ isDoubtful }) => !isDoubtful).map(({ value }) => value) : setting.value
+  return Object.fromEntries(Object.entries(settings).map(([key, setting]) => [key, toValue(setting)]))
 }
 
 const ZONES = 3
 const GIB = 2 ** 30
-const INSTANCE_TYPE_LABEL = 'node.kubernetes.io/instance-type'
+export const INSTANCE_TYPE_LABEL = 'node.kubernetes.io/instance-type'
 /** The simulated cloud gives these labels its own values, whatever a node pool says. */
-const CLOUD_LABEL = /^(topology\.|failure-domain\.beta\.|beta\.kubernetes\.io\/instance-type$)/
+export const CLOUD_LABEL = /^(topology\.|failure-domain\.beta\.|beta\.kubernetes\.io\/instance-type$)/
 
 export function deriveClusterSettings(objects: readonly ApiObject[]): ClusterSettings {
   const workloads = listWorkloads(objects)
@@ -136,7 +164,7 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((total, each)
 /**
  * Returns a pod's requests in cores, bytes or pieces. As in the API server, a limit stands in for a missing request.
  */
-function getRequests({ pod }: Workload): ReadonlyMap<string, number> {
+export function getRequests({ pod }: Workload): ReadonlyMap<string, number> {
   const withDefaults = (container: core.Container): core.Container => {
     const { limits, requests } = container.resources ?? {}
     return { ...container, resources: { requests: { ...limits, ...requests } } }

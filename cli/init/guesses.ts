@@ -7,9 +7,10 @@ import { groupBy } from '#actor-model/base/collections'
 import { podHasClaims } from '#api/storage/pod-claims'
 import { DEFAULT_KUBERNETES_VERSION } from '#api/versions/releases'
 import { ROUTE_CONTROLLER_IDS, ROUTE_CONTROLLERS, type RouteController } from '#machines/addons/ingress/controllers'
-import { HTTP_ROUTES, type HttpRoute, type ListObjects, resolveParents } from '#machines/addons/ingress/gateway-api'
+import { GATEWAY_CLASSES, HTTP_ROUTES, type HttpRoute, type ListObjects, resolveParents } from '#machines/addons/ingress/gateway-api'
 import {
   getClassName,
+  INGRESS_CLASSES,
   isKnownIngressNginx,
   recognizeGatewayController,
   recognizeIngressController,
@@ -18,6 +19,7 @@ import type { Ingress } from '#machines/addons/ingress/routing'
 import { matchesImageBehaviour } from '#machines/container/behaviour'
 import { listInstalledManifests } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
+import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { type ClusterOptions, resolveClusterOptions } from '#runtime/cluster-state/options/options'
 import { dropNulls } from '#runtime/cluster-state/queries/pod-templates'
@@ -37,7 +39,7 @@ export function listGuesses(manifests: readonly LocatedManifest[], settled: Clus
   const guesses = [
     guessRouteController(manifests, settled),
     guessImages(objects, settled),
-    settled.cloud === undefined && guessStorage(objects),
+    settled.cloud === undefined && settled.storageClasses === undefined && guessStorage(objects),
     settled.cni === undefined && guessNetwork(objects),
     guessNodes(settled),
     settled.kubernetesVersion === undefined && {
@@ -55,14 +57,29 @@ interface RouteGuess {
   readonly isShown: boolean
 }
 
-function listRouteGuesses(manifests: readonly LocatedManifest[], { cloud }: ClusterOptions): RouteGuess[] {
-  const installed = listInstalledManifests(manifests)
+/** Returns the classes of the options as objects, from which a route's controller is recognized. */
+function listRouteClasses({ ingressClasses = [], gatewayClasses = [] }: ClusterOptions): ManifestObject[] {
+  const toClass = (resource: string, name: string, spec: object) => ({
+    resource,
+    object: { apiVersion: '', kind: '', metadata: { name }, spec },
+  })
+  return [
+    ...ingressClasses.map(({ name, controller }) => toClass(INGRESS_CLASSES, name, { controller })),
+    ...gatewayClasses.map(({ name, controller }) => toClass(GATEWAY_CLASSES, name, { controllerName: controller })),
+  ]
+}
+
+function listRouteGuesses(manifests: readonly LocatedManifest[], settled: ClusterOptions): RouteGuess[] {
+  const installed = [...listInstalledManifests(manifests), ...listRouteClasses(settled)]
+  const defaultClass = settled.ingressClasses?.find((each) => each.default)?.name
   const list: ListObjects = (resource) =>
     installed.filter((each) => each.resource === resource).map(({ object }) => dropNulls(object))
-  const ingresses = (list('ingresses.networking.k8s.io') as readonly Ingress[]).map((route): RouteGuess => {
+  const ingresses = (list('ingresses.networking.k8s.io') as readonly Ingress[]).map((written): RouteGuess => {
+    const getsDefault = defaultClass !== undefined && getClassName(written) === undefined
+    const route = getsDefault ? { ...written, spec: { ...written.spec, ingressClassName: defaultClass } } : written
     const controller = recognizeIngressController(list, route)
     const isShown = controller.id === 'ingress-nginx' ? isKnownIngressNginx(list, route) : controller.id !== 'unknown'
-    const isCloudDefault = !isShown && cloud === 'gcp' && getClassName(route) === undefined
+    const isCloudDefault = !isShown && settled.cloud === 'gcp' && getClassName(route) === undefined
     return { route, controller: isCloudDefault ? ROUTE_CONTROLLERS.gke : controller, isShown }
   })
   const httpRoutes = (list(HTTP_ROUTES) as readonly HttpRoute[]).flatMap((route) =>

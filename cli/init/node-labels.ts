@@ -1,5 +1,6 @@
 /** Finds labels with which nodes satisfy the node selectors and affinities of an application. */
 
+import { groupBy } from '#actor-model/base/collections'
 import { matchesNodeSelectorAndAffinity } from '#api/selectors/selector'
 import type { ApiObject, core, Node, PersistentVolume } from '#protocol/objects'
 import { filterByKind, type Workload } from './workloads.ts'
@@ -11,10 +12,10 @@ export const REGION_LABEL = 'topology.kubernetes.io/region'
 type Labels = Readonly<Record<string, string>>
 
 /** The labels that every simulated node has. */
-const BUILT_IN_LABELS: Labels = { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' }
+export const BUILT_IN_LABELS: Labels = { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' }
 
 /** What a workload or a PersistentVolume demands of its node. */
-interface Demand {
+export interface Demand {
   readonly object: ApiObject
   readonly spec: core.PodSpec
 }
@@ -31,10 +32,7 @@ export interface NodeGroup {
  * host gets a group of its own, which has the label `kubernetes.io/hostname`. The first group never has that label.
  */
 export function groupNodeLabels(objects: readonly ApiObject[], workloads: readonly Workload[]): NodeGroup[] {
-  const demands = [
-    ...workloads.map(({ object, pod }): Demand => ({ object, spec: pod.spec })),
-    ...filterByKind<PersistentVolume>(objects, 'PersistentVolume').flatMap(toVolumeDemand),
-  ]
+  const demands = listDemands(objects, workloads)
   const getHost = ({ spec }: Demand) => listWantedLabels(spec)[HOSTNAME_LABEL]
   const general: Demand[][] = [[]]
   for (const demand of demands.filter((each) => getHost(each) === undefined)) {
@@ -52,6 +50,32 @@ export function groupNodeLabels(objects: readonly ApiObject[], workloads: readon
     labels: mergeLabels(members),
     neededBy: members.filter((each) => Object.keys(mergeLabels([each])).length > 0).map(({ object }) => object),
   }))
+}
+
+export const listDemands = (objects: readonly ApiObject[], workloads: readonly Workload[]): Demand[] => [
+  ...workloads.map(({ object, pod }): Demand => ({ object, spec: pod.spec })),
+  ...filterByKind<PersistentVolume>(objects, 'PersistentVolume').flatMap(toVolumeDemand),
+]
+
+/** The values that the manifests name, for each key of a node label that they use. */
+export type SelectedLabels = ReadonlyMap<string, readonly string[]>
+
+/** Covers node selectors, all terms of node affinities, and the topology keys that a simulated node lacks. */
+export function listSelectedLabels(demands: readonly Demand[]): SelectedLabels {
+  const requirements = demands.flatMap(({ spec }): { key: string; values?: readonly string[] }[] => {
+    const { nodeAffinity } = spec.affinity ?? {}
+    const terms = [
+      ...(nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []),
+      ...(nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ preference }) => preference),
+    ]
+    return [
+      ...Object.entries(spec.nodeSelector ?? {}).map(([key, value]) => ({ key, values: [value] })),
+      ...terms.flatMap((term) => term?.matchExpressions ?? []),
+      ...listSpreadLabels(spec).map(([key]) => ({ key })),
+    ]
+  })
+  const groups = groupBy(requirements, ({ key }) => key)
+  return new Map(groups.map((group) => [group[0].key, group.flatMap(({ values = [] }) => values)]))
 }
 
 function toVolumeDemand(object: PersistentVolume): Demand[] {

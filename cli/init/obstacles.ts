@@ -1,6 +1,7 @@
 /** Explains why the simulated cluster cannot run some manifests that the team's own cluster may well run. */
 
-import type { ApiObject, core, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
+import type { ApiObject, core, PersistentVolume, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
+import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { HOSTNAME_LABEL } from './node-labels.ts'
 import { describeObject, filterByKind, listWorkloads } from './workloads.ts'
 
@@ -8,9 +9,9 @@ const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class'
 const SIMULATED_NODE = /^node-\d+$/
 
 /** Returns a paragraph for each obstacle that no line of the config file can remove. */
-export const describeObstacles = (objects: readonly ApiObject[]): string[] => [
+export const describeObstacles = (objects: readonly ApiObject[], { storageClasses }: ClusterOptions = {}): string[] => [
   ...describeNodeNames(objects),
-  ...describeSharedClaims(objects),
+  ...describeClasslessClaims(objects, storageClasses),
 ]
 
 const describeNodeNames = (objects: readonly ApiObject[]): string[] =>
@@ -28,11 +29,20 @@ function listClaimSpecs(object: ApiObject): (core.PersistentVolumeClaimSpec | un
   return (templates ?? []).map(({ spec }) => spec)
 }
 
-function describeSharedClaims(objects: readonly ApiObject[]): string[] {
+function describeClasslessClaims(objects: readonly ApiObject[], listed: ClusterOptions['storageClasses']): string[] {
   const classes = filterByKind(objects, 'StorageClass', 'storage.k8s.io')
   if (classes.some(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === 'true')) return []
-  const needsSharedDefault = ({ accessModes, storageClassName, volumeName }: core.PersistentVolumeClaimSpec = {}) =>
-    accessModes?.includes('ReadWriteMany') && storageClassName === undefined && !volumeName
+  if (listed?.some((each) => each.default)) return []
+  const needsDefault = ({ storageClassName, volumeName }: core.PersistentVolumeClaimSpec = {}) =>
+    storageClassName === undefined && !volumeName
+  if (listed !== undefined) {
+    const mayBindByHand = filterByKind<PersistentVolume>(objects, 'PersistentVolume').some(({ spec }) => !spec?.storageClassName)
+    return objects
+      .filter((object) => !mayBindByHand && listClaimSpecs(object).some(needsDefault))
+      .map((object) => `${describeObject(object)} gets no volume: it names no StorageClass, and your cluster has no default one.`)
+  }
+  const needsSharedDefault = (spec?: core.PersistentVolumeClaimSpec) =>
+    spec?.accessModes?.includes('ReadWriteMany') && needsDefault(spec)
   return objects
     .filter((object) => listClaimSpecs(object).some(needsSharedDefault))
     .flatMap((object) => [

@@ -2,7 +2,7 @@
  * Decides what `orrery init --manifests` writes for an application:
  *
  * 1. `planConfig` derives the config file: the nodes, the objects that the manifests expect from their platform, and
- *    what the simulator has to guess.
+ *    what the simulator has to guess. With `--from`, what the real cluster shows replaces the guesses.
  * 2. `planTests` chooses the workload of the examples, and formats the tests.
  */
 
@@ -18,12 +18,16 @@ import { InvalidInputError } from '../common/errors.ts'
 import { type ConfigFile, withConfig } from '../input/config.ts'
 import { pluralize } from '../output/terminal.ts'
 import { chooseWorkload, listCandidates } from './choose-workload.ts'
-import { type ClusterSettings, deriveClusterSettings } from './cluster-settings.ts'
+import { deriveClusterSettings, toClusterOptions } from './cluster-settings.ts'
 import type { ConfigContent } from './config-file.ts'
+import { listExternalHosts } from './external-hosts.ts'
 import { listGuesses } from './guesses.ts'
 import { describeObstacles } from './obstacles.ts'
 import { listProvidedEntries } from './provided-entries.ts'
 import type { Application } from './read-application.ts'
+import { CLASS_OPTIONS } from './real-cluster/classes.ts'
+import type { RealObjects } from './real-cluster/read.ts'
+import { deriveRealSettings } from './real-cluster/settings.ts'
 import { computeTimeoutMinutes, findNoRolloutReason } from './rollouts.ts'
 import { CHECK_FILE, formatTestFiles, type ScriptExtension, type TestTarget } from './test-files.ts'
 import { describeObject, listInstalledObjects, listTestedWorkloads, toFullName, type Workload } from './workloads.ts'
@@ -35,18 +39,32 @@ export interface TestPlan {
   readonly notes: readonly string[]
 }
 
-export function planConfig(application: Application, existing: ConfigFile | undefined): ConfigContent {
-  const { settings, manifests, profile } = application
-  const cluster = deriveClusterSettings(listInstalledObjects(manifests))
-  requireValid(toClusterOptions(cluster))
+/** @param real The objects of `--from`. */
+export function planConfig(
+  application: Application,
+  existing: ConfigFile | undefined,
+  real: RealObjects | undefined,
+): ConfigContent {
+  const { settings, manifests, profile, baseRef } = application
+  const guessed = deriveClusterSettings(listInstalledObjects(manifests))
+  requireValid(toClusterOptions(guessed))
+  const { known = {}, realOptions } = real ? deriveRealSettings(real, manifests) : {}
+  const externalHosts = listExternalHosts(manifests, real?.services ?? [], existing?.values.externalHosts ?? [])
+  const omitReal = <T extends object>(options: T): Partial<T> =>
+    Object.fromEntries(Object.entries(options).filter(([key]) => !realOptions?.some((each) => each === key))) as Partial<T>
+  const cluster = { ...omitReal(guessed), ...known, ...(externalHosts.length > 0 && { externalHosts }) }
+  const written = { ...omitReal(withConfig({}, existing)), ...toClusterOptions(known) }
+  const settled = { ...toClusterOptions(cluster), ...written }
+
   // A new cluster has some objects by itself, such as its cloud's StorageClasses.
-  const empty = createCluster(withConfig(existing ? {} : toClusterOptions(cluster), existing))
+  const empty = createCluster(existing ? written : settled)
   const declared = resolveProvidedObjects(existing?.application.provided ?? {}, manifests, profile, settings.namespace)
-  const provided = listProvidedEntries(manifests, listUnmetReferences(empty, manifests), declared)
+  const completeKinds = [...CLASS_OPTIONS].flatMap(([kind, option]) => (option in settled ? kind : []))
+  const provided = listProvidedEntries(manifests, listUnmetReferences(empty, manifests), declared, completeKinds)
   requireValid({ provided: toProvidedOption(provided) })
-  const guesses = listGuesses(manifests, { ...toClusterOptions(cluster), ...existing?.values })
+  const guesses = listGuesses(manifests, settled)
   const isReleaseGuessed = application.guessedRelease !== undefined
-  return { application: settings, isReleaseGuessed, cluster, guesses, provided }
+  return { application: settings, isReleaseGuessed, baseRef, cluster, realOptions, guesses, provided }
 }
 
 /** The API server has not seen the manifests yet, so a name or a label from them may be invalid. */
@@ -63,19 +81,16 @@ function requireValid(options: ClusterOptions): void {
 const toProvidedOption = (entries: ConfigContent['provided']) =>
   Object.fromEntries(entries.map(({ name, keys }) => [name, keys]))
 
-function toClusterOptions({ nodePools, ...others }: ClusterSettings): ClusterOptions {
-  const options = Object.fromEntries(Object.entries(others).map(([key, { value }]) => [key, value]))
-  return { ...options, ...(nodePools && { nodePools: nodePools.map(({ value }) => value) }) }
-}
-
 /**
  * @param workloadName The value of `--workload`.
+ * @param cluster The options that `init` has derived.
  * @throws {InvalidInputError} When that name fits no workload, or several.
  */
 export function planTests(
   application: Application,
   workloadName: string | undefined,
   extension: ScriptExtension,
+  cluster: ClusterOptions,
 ): TestPlan {
   const objects = listInstalledObjects(application.manifests)
   const example = chooseWorkload(listCandidates(objects), workloadName, application.profile)
@@ -85,7 +100,7 @@ export function planTests(
   const unrendered = listUnrenderedApplications(application.manifests).map(
     ({ object, reason }) => `${object} is not tested, because it was not rendered: ${reason}.`,
   )
-  const gaps = [...unrendered, ...operated, ...describeObstacles(objects)]
+  const gaps = [...unrendered, ...operated, ...describeObstacles(objects, cluster)]
   const { size } = new Set(listTestedWorkloads(application.manifests).map(({ object }) => toFullName(object)))
   if (size === 0)
     return {

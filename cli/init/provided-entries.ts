@@ -10,6 +10,7 @@ import { getManifestId } from '#manifests/source-position'
 import type { UnmetReference } from '#manifests/unmet-references'
 import type { ProvidedObject } from '#runtime/cluster/install/provided'
 import { toEmptyDirectoryKey } from '#runtime/cluster-state/options/provided'
+import { describeLack } from './real-cluster/classes.ts'
 import { describeObject, listTestedWorkloads, toFullName } from './workloads.ts'
 
 export interface ProvidedEntry {
@@ -27,17 +28,21 @@ export interface ProvidedEntry {
  * Returns the entries that `declared` lacks. If it lacks only keys, the entry has the declared keys too.
  *
  * @param unmet The references that neither the manifests nor a new cluster satisfy.
+ * @param completeKinds The kinds of which the config file lists every object that the real cluster has.
  */
 export function listProvidedEntries(
   manifests: readonly LocatedManifest[],
   unmet: readonly UnmetReference[],
   declared: readonly ProvidedObject[],
+  completeKinds: readonly string[],
 ): ProvidedEntry[] {
   const findDeclared = (id: string) => declared.find((each) => each.id === id)
   const missing = toMissingObjects(unmet.filter(({ id, key }) => key === undefined && !findDeclared(id)))
   const placeholders = declared.flatMap(({ placeholder }) => placeholder?.object ?? [])
   const objects = listPlatformObjects(missing, manifests, placeholders).map((object) => {
     const { name, keys, neededBy, similarName, namespaceAdvice } = object
+    if (completeKinds.includes(object.placeholder.object.kind))
+      return { name, keys, reason: describeLack(neededBy.object), isDoubtful: true }
     const purpose = `for ${describeObject(neededBy.object)}`
     const advice = namespaceAdvice === undefined ? '' : `. ${namespaceAdvice}`
     const reason = similarName === undefined ? purpose : `${purpose}, which may mean ${similarName}${advice}`

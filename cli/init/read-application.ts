@@ -3,6 +3,7 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
 import type { ApiProfile } from '#api/schema/schema'
+import type { KubernetesVersion } from '#api/versions/releases'
 import { listUnrenderedApplications } from '#manifests/applications'
 import type { LocatedManifest } from '#manifests/problems'
 import { InvalidInputError } from '../common/errors.ts'
@@ -11,6 +12,7 @@ import { getReleaseNameFromMetadata, type HelmOptions, isChart } from '../helm/r
 import { type ConfigFile, getConfiguredProfile } from '../input/config.ts'
 import { loadNamedOrConfiguredManifests } from '../input/configured-manifests.ts'
 import { canBeReadAgain, expandInputPaths, isStandardInput } from '../input/manifests.ts'
+import { findBaseRef } from './base-ref.ts'
 import type { ConfigContent } from './config-file.ts'
 import { listStandIns, withStandIns } from './pipeline-variables.ts'
 import { hideSecretValues } from './secret-values.ts'
@@ -34,14 +36,17 @@ export interface Application extends AppLoading {
   readonly guessedRelease: string | undefined
   /** The files and folders that were read. */
   readonly inputs: readonly string[]
+  /** The branch from which the manifests are deployed, if their repository shows it. */
+  readonly baseRef: string | undefined
 }
 
 /**
  * @param existing The project's config file. Flags take precedence over its keys.
+ * @param kubernetesVersion That of the real cluster, for which charts are rendered.
  * @throws {InvalidInputError} When the manifests are invalid, a config file could not name them, or all their workloads
  *   are in Flux or Argo CD applications that were not rendered.
  */
-export function readApplication(folder: string, flags: ManifestFlags, existing: ConfigFile | undefined): Application {
+export function readApplication(folder: string, flags: ManifestFlags, existing: ConfigFile | undefined, kubernetesVersion: KubernetesVersion | undefined): Application {
   const { provided, ...written } = existing?.application ?? {}
   const named = { ...written, ...toSettings(folder, flags) }
   // The tests of an existing project already rely on the release name that its config file leads to.
@@ -50,7 +55,7 @@ export function readApplication(folder: string, flags: ManifestFlags, existing: 
   const given = { ...named, ...(guessedRelease && { release: guessedRelease }) }
   const { allowRemote, enableHelm, apiVersions } = flags
   const loadOptions = { allowRemote, enableHelm, apiVersions }
-  const profile = getConfiguredProfile(existing?.values)
+  const profile = getConfiguredProfile({ ...existing?.values, ...(kubernetesVersion && { kubernetesVersion }) })
   const read = (settings: ConfigContent['application']) => {
     const application = { ...settings, provided }
     const loadedConfig = {
@@ -81,6 +86,7 @@ export function readApplication(folder: string, flags: ManifestFlags, existing: 
     hiddenKeys: safe?.hiddenKeys ?? [],
     guessedRelease,
     inputs: [...inputs],
+    baseRef: findBaseRef(resolve(realpathSync(folder), settings.manifests?.[0] ?? '.')),
     loadOptions,
     standIns,
   }

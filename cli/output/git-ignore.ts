@@ -32,7 +32,7 @@ export function ignoreFile(path: string): void {
   if (needsRule) ignoreInFolder(dirname(path), [toPattern(basename(path))])
 }
 
-function runGit(cwd: string, args: readonly string[]) {
+export function runGit(cwd: string, args: readonly string[]) {
   // A Git hook sets these variables for its own repository, and Git then takes `cwd` for the root.
   const env = { ...process.env, GIT_DIR: undefined, GIT_WORK_TREE: undefined }
   return spawnSync('git', args, { cwd, env, encoding: 'utf8' })

@@ -182,7 +182,7 @@ const listSocketAddresses = (command: ConfigurationText): ConfigurationText[] =>
   [...command.text.matchAll(SOCKET_CALL)].map(([, host, port]) => ({ ...command, text: `tcp://${host}:${port}` }))
 
 /** Lists the hosts to which the pod's settings say that it connects. */
-export function listHosts(history: Pick<ObjectHistory, 'find'>, pod: Pod): HostMention[] {
+export function listHosts(history: Pick<ObjectHistory, 'find' | 'list'>, pod: Pod): HostMention[] {
   // The files of Secrets are mostly keys and credentials for what is outside the cluster.
   const volumes =
     pod.spec.volumes?.filter((each) => listProjections(each).every(({ kind }) => kind === 'configmap')) ?? []
