@@ -257,6 +257,15 @@ const INIT_CASES: readonly Case[] = [
   },
   {
     command: 'init --manifests=app.yaml',
+    files: {
+      'app.yaml': toYaml(createDeployment()),
+      'package.json': '{ "type": "module", "devDependencies": { "kube-orrery": "*" } }',
+      'real.yaml': '{ apiVersion: v1, kind: Node, metadata: { name: a }, spec: { providerID: "gce://p/z/a" } }',
+    },
+    flags: { '--from=real.yaml': writes('orrery.config.yaml', 'cloud: gcp') },
+  },
+  {
+    command: 'init --manifests=app.yaml',
     files: { 'app.yaml': toYaml(createDeployment()) },
     flags: { '--workload=absent': ({ output }) => expect(output).toContain('--workload default/deployment/web') },
     exitCode: 2,

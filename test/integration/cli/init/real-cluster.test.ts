@@ -1,9 +1,8 @@
 /** What `orrery init` learns from the real cluster, from the hosts in the manifests, and from their repository. */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { findBaseRef } from '#cli/init/base-ref'
 import { toClusterOptions } from '#cli/init/cluster-settings'
@@ -277,8 +276,7 @@ describe('check.baseRef', () => {
     ['a stale HEAD', ['init -b main', COMMIT, REMOTE, track('master'), setHead('gone')], 'origin/master'],
     ['a remote of another name', ['init -b main', COMMIT, 'remote add hub ../absent'], 'hub/main'],
   ])('with %s', (_, commands, ref) => {
-    const folder = mkdtempSync(join(tmpdir(), 'orrery-base-ref-'))
-    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const folder = mkdtempSync(join(directory, 'git-'))
     runGit(folder, commands)
     expect(findBaseRef(folder)).toBe(ref)
   })
