@@ -68,7 +68,11 @@ export function listExternalHosts(
     if (realServices.length > 0) return { value: host, reason: describeLack(object), isDoubtful: true }
     const meant = services.find(({ metadata }) => metadata.name === wanted.name)
     if (meant === undefined) return { value: host, reason }
-    return { value: host, reason: `${reason}, which may mean ${wanted.name}.${meant.metadata.namespace}`, isDoubtful: true }
+    return {
+      value: host,
+      reason: `${reason}, which may mean ${wanted.name}.${meant.metadata.namespace}`,
+      isDoubtful: true,
+    }
   })
   return groupBy(entries, ({ value }) => value).map(([first]) => first)
 }

@@ -7,7 +7,13 @@ import { groupBy } from '#actor-model/base/collections'
 import { podHasClaims } from '#api/storage/pod-claims'
 import { DEFAULT_KUBERNETES_VERSION } from '#api/versions/releases'
 import { ROUTE_CONTROLLER_IDS, ROUTE_CONTROLLERS, type RouteController } from '#machines/addons/ingress/controllers'
-import { GATEWAY_CLASSES, HTTP_ROUTES, type HttpRoute, type ListObjects, resolveParents } from '#machines/addons/ingress/gateway-api'
+import {
+  GATEWAY_CLASSES,
+  HTTP_ROUTES,
+  type HttpRoute,
+  type ListObjects,
+  resolveParents,
+} from '#machines/addons/ingress/gateway-api'
 import {
   getClassName,
   INGRESS_CLASSES,

@@ -36,10 +36,15 @@ function describeClasslessClaims(objects: readonly ApiObject[], listed: ClusterO
   const needsDefault = ({ storageClassName, volumeName }: core.PersistentVolumeClaimSpec = {}) =>
     storageClassName === undefined && !volumeName
   if (listed !== undefined) {
-    const mayBindByHand = filterByKind<PersistentVolume>(objects, 'PersistentVolume').some(({ spec }) => !spec?.storageClassName)
+    const mayBindByHand = filterByKind<PersistentVolume>(objects, 'PersistentVolume').some(
+      ({ spec }) => !spec?.storageClassName,
+    )
     return objects
       .filter((object) => !mayBindByHand && listClaimSpecs(object).some(needsDefault))
-      .map((object) => `${describeObject(object)} gets no volume: it names no StorageClass, and your cluster has no default one.`)
+      .map(
+        (object) =>
+          `${describeObject(object)} gets no volume: it names no StorageClass, and your cluster has no default one.`,
+      )
   }
   const needsSharedDefault = (spec?: core.PersistentVolumeClaimSpec) =>
     spec?.accessModes?.includes('ReadWriteMany') && needsDefault(spec)

@@ -51,7 +51,9 @@ export function planConfig(
   const { known = {}, realOptions } = real ? deriveRealSettings(real, manifests) : {}
   const externalHosts = listExternalHosts(manifests, real?.services ?? [], existing?.values.externalHosts ?? [])
   const omitReal = <T extends object>(options: T): Partial<T> =>
-    Object.fromEntries(Object.entries(options).filter(([key]) => !realOptions?.some((each) => each === key))) as Partial<T>
+    Object.fromEntries(
+      Object.entries(options).filter(([key]) => !realOptions?.some((each) => each === key)),
+    ) as Partial<T>
   const cluster = { ...omitReal(guessed), ...known, ...(externalHosts.length > 0 && { externalHosts }) }
   const written = { ...omitReal(withConfig({}, existing)), ...toClusterOptions(known) }
   const settled = { ...toClusterOptions(cluster), ...written }

@@ -46,7 +46,12 @@ export interface Application extends AppLoading {
  * @throws {InvalidInputError} When the manifests are invalid, a config file could not name them, or all their workloads
  *   are in Flux or Argo CD applications that were not rendered.
  */
-export function readApplication(folder: string, flags: ManifestFlags, existing: ConfigFile | undefined, kubernetesVersion: KubernetesVersion | undefined): Application {
+export function readApplication(
+  folder: string,
+  flags: ManifestFlags,
+  existing: ConfigFile | undefined,
+  kubernetesVersion: KubernetesVersion | undefined,
+): Application {
   const { provided, ...written } = existing?.application ?? {}
   const named = { ...written, ...toSettings(folder, flags) }
   // The tests of an existing project already rely on the release name that its config file leads to.

@@ -32,7 +32,9 @@ export function deriveClassSettings(real: RealObjects, manifests: readonly Locat
   const objects = listInstalledManifests(manifests).map(({ object }) => object)
   // If the application is deployed, the cluster has its classes too. A copy without their parameters would refuse them.
   const listOthers = <T extends ApiObject>(classes: SortedMap<T>, kind: string): T[] =>
-    classes.values().filter(({ metadata }) => !objects.some((each) => each.kind === kind && each.metadata.name === metadata.name))
+    classes
+      .values()
+      .filter(({ metadata }) => !objects.some((each) => each.kind === kind && each.metadata.name === metadata.name))
 
   const storage = indexByName(real.storageclasses)
   const storageClasses = listOthers(storage, 'StorageClass').map((each) => {

@@ -40,7 +40,9 @@ export interface NodeTraits {
 /** A control plane with its usual taint does not, and neither does a node that stands for Fargate or a similar service. */
 export function acceptsPods({ metadata: { labels }, spec }: RealNode): boolean {
   const isVirtual = labels['eks.amazonaws.com/compute-type'] === 'fargate' || labels['type'] === 'virtual-kubelet'
-  return !isVirtual && !spec.taints.some(({ key, effect }) => CONTROL_PLANE_TAINT.test(key) && effect !== 'PreferNoSchedule')
+  return (
+    !isVirtual && !spec.taints.some(({ key, effect }) => CONTROL_PLANE_TAINT.test(key) && effect !== 'PreferNoSchedule')
+  )
 }
 
 /** @param selected The labels that the manifests select, which are kept whatever their domain. */

@@ -23,7 +23,14 @@ import {
   getRequests,
   INSTANCE_TYPE_LABEL,
 } from '../cluster-settings.ts'
-import { BUILT_IN_LABELS, type Demand, listDemands, listSelectedLabels, listWantedLabels, ZONE_LABEL } from '../node-labels.ts'
+import {
+  BUILT_IN_LABELS,
+  type Demand,
+  listDemands,
+  listSelectedLabels,
+  listWantedLabels,
+  ZONE_LABEL,
+} from '../node-labels.ts'
 import { listWorkloads } from '../workloads.ts'
 import { acceptsPods, type NodeTraits, toNodeTraits } from './node-traits.ts'
 import type { RealNode } from './read.ts'
@@ -58,7 +65,10 @@ export function findRealVersion(nodes: readonly RealNode[]): RealVersion | undef
 }
 
 /** Returns undefined if no node accepts pods. A setting that is absent from the result must be left unset. */
-export function deriveNodeSettings(all: readonly RealNode[], objects: readonly ApiObject[]): ClusterSettings | undefined {
+export function deriveNodeSettings(
+  all: readonly RealNode[],
+  objects: readonly ApiObject[],
+): ClusterSettings | undefined {
   const nodes = all.filter(acceptsPods)
   if (nodes.length === 0) return undefined
   const demands = listDemands(objects, listWorkloads(objects))
@@ -73,7 +83,9 @@ export function deriveNodeSettings(all: readonly RealNode[], objects: readonly A
   const toZone = (zone: string | undefined) => zones[realZones.indexOf(zone ?? '') % zones.length]
   const zonesReason = [
     realZones.length > 0 ? `they stand for ${realZones.join(', ')}` : 'your nodes have no zone label',
-    provider && !cloud && `the option cloud is not set, because the simulated ${provider} would overwrite ${cloudLabel}`,
+    provider &&
+      !cloud &&
+      `the option cloud is not set, because the simulated ${provider} would overwrite ${cloudLabel}`,
   ]
 
   const real = groupBy(members, getPoolKey).flatMap((pool) => toPools(pool, zones, toZone))
@@ -95,7 +107,11 @@ const getMemoryBytes = ({ capacity }: NodeTraits): number => parseQuantityValue(
 
 /** Machines of one type differ by some MiB of memory. */
 const getShapeKey = (member: Member): string =>
-  JSON.stringify([member.labels, member.taints, { ...member.capacity, memory: Math.round(getMemoryBytes(member) / 2 ** 30) }])
+  JSON.stringify([
+    member.labels,
+    member.taints,
+    { ...member.capacity, memory: Math.round(getMemoryBytes(member) / 2 ** 30) },
+  ])
 
 const formatTaint = ({ key, value, effect }: core.Taint): string => `${key}${value ? `=${value}` : ''}:${effect}`
 
@@ -105,7 +121,10 @@ function toPools(
   allZones: readonly string[],
   toZone: (zone: string | undefined) => string | undefined,
 ): Explained<NodePool>[] {
-  const shapes = groupBy(members.toSorted((a, b) => getMemoryBytes(b) - getMemoryBytes(a)), getShapeKey)
+  const shapes = groupBy(
+    members.toSorted((a, b) => getMemoryBytes(b) - getMemoryBytes(a)),
+    getShapeKey,
+  )
   // Taking a node of each shape in turn keeps the rare ones.
   const turns = shapes.flatMap((shape) => shape.map((_, turn) => ({ shape, turn }))).sort((a, b) => a.turn - b.turn)
   return shapes.flatMap((shape) => {
@@ -123,7 +142,10 @@ function toPools(
       ...(Object.keys(capacity).length > 0 && { capacity }),
     }
     const isCut = members.length > MAX_POOL_SIZE
-    return { value, ...(isCut && { reason: `${size} of the pool's ${members.length} nodes; add more if your pods do not fit` }) }
+    return {
+      value,
+      ...(isCut && { reason: `${size} of the pool's ${members.length} nodes; add more if your pods do not fit` }),
+    }
   })
 }
 

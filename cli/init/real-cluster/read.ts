@@ -128,7 +128,8 @@ function selectObjects(documents: readonly unknown[]): RealObjects {
     })
     return [name, parsed]
   })
-  if (entries.every(([, parsed]) => parsed?.length === 0)) throw new Error('it has no object of the kinds that are read')
+  if (entries.every(([, parsed]) => parsed?.length === 0))
+    throw new Error('it has no object of the kinds that are read')
   return Object.fromEntries(entries)
 }
 

@@ -19,7 +19,8 @@ export function describeRealCluster(real: RealObjects, { nodePools = [] }: Clust
   const version = findRealVersion(real.nodes)
   const hasOnlyClosedNodes = real.nodes.length > 0 && !real.nodes.some(acceptsPods)
   const lines = [
-    lacking.length > 0 && `The file of --from has no ${lacking.join(', ')}, so init has guessed those from the manifests.`,
+    lacking.length > 0 &&
+      `The file of --from has no ${lacking.join(', ')}, so init has guessed those from the manifests.`,
     hasOnlyClosedNodes && 'No real node accepts ordinary pods, so init has guessed the nodes from the manifests.',
     version?.isExact === false && `The version differs: ${version.reason}.`,
     ...nodePools.map(({ value, reason, isGuessed }) => isGuessed && `The node pool ${value.name} is ${reason}`),
@@ -45,12 +46,16 @@ function diffSetting(key: string, setting: Setting | undefined, wanted: unknown,
 /** Lists the entries of `provided` and `externalHosts` that declare what the real cluster decides. */
 function diffDeclarations(config: ConfigContent, existing: ConfigFile, application: Application, real: RealObjects) {
   const { manifests, profile, settings } = application
-  const isListed = (id: string) => config.realOptions?.some((each) => each === CLASS_OPTIONS.get(id.split('/')[0] ?? ''))
+  const isListed = (id: string) =>
+    config.realOptions?.some((each) => each === CLASS_OPTIONS.get(id.split('/')[0] ?? ''))
   const objects = resolveProvidedObjects(existing.application.provided ?? {}, manifests, profile, settings.namespace)
     .filter(({ id, isDefined }) => !isDefined && isListed(id))
     .map(({ text }) => `-   ${text}: []`)
   const hosts = listExternalHosts(manifests, real.services, [])
-    .filter(({ value, isDoubtful }) => real.services.length > 0 && isDoubtful && existing.values.externalHosts?.includes(value))
+    .filter(
+      ({ value, isDoubtful }) =>
+        real.services.length > 0 && isDoubtful && existing.values.externalHosts?.includes(value),
+    )
     .map(({ value }) => `-   - ${value}`)
   return [
     ...(hosts.length > 0 ? ['  externalHosts:', ...hosts] : []),
@@ -73,5 +78,9 @@ export function describeDifferences(
     ...diffDeclarations(config, existing, application, real),
   ]
   if (lines.length === 0) return []
-  return [`${existing.file} differs from your cluster. Remove the lines with "-", and add those with "+":`, '', ...lines]
+  return [
+    `${existing.file} differs from your cluster. Remove the lines with "-", and add those with "+":`,
+    '',
+    ...lines,
+  ]
 }

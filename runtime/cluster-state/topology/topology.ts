@@ -64,10 +64,10 @@ import { ROUTER_ADDRESS, type RouterInput } from '#protocol/router'
 import { getCloudProvider } from '../options/cloud-options.ts'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { withAddons } from './addon-topology.ts'
+import { listInitialClasses } from './classes.ts'
 import { buildCloudApiInput, buildCloudControllerManagerInput } from './cloud-topology.ts'
 import { getNodesFromClusterDump } from './dump.ts'
 import { listUnavoidableTaints } from './node-placement.ts'
-import { listInitialClasses } from './classes.ts'
 
 /** A host and the processes that it starts at boot. */
 export interface HostBootPlan {

@@ -31,7 +31,10 @@ const createObject = (apiVersion: string, kind: string, spec: object) =>
 function createWeb(pod: object = {}, container: object = {}) {
   const labels = { app: 'web' }
   const spec = { containers: [{ name: 'web', image: 'registry.example.com/web:1', ...container }], ...pod }
-  return createObject('apps/v1', 'Deployment', { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } })
+  return createObject('apps/v1', 'Deployment', {
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec },
+  })
 }
 const createCaller = (...hosts: string[]) =>
   createWeb({}, { env: hosts.map((host, i) => ({ name: `URL_${i}`, value: `http://${host}:4317` })) })
@@ -63,7 +66,11 @@ describe('the file', () => {
     ['empty', '', 'it has no object of the kinds that are read. Save the output'],
     ['cut off', yaml.replace('\nkind: List', ''), 'the list is cut off'],
     ['a table', 'NAME STATUS\nhome Ready\n', 'it has no object'],
-    ['malformed', yaml.replace('value: -10', 'value: private'), 'PriorityClass number 2: value is missing or malformed'],
+    [
+      'malformed',
+      yaml.replace('value: -10', 'value: private'),
+      'PriorityClass number 2: value is missing or malformed',
+    ],
   ])('is refused if it is %s', (_, content, message) => {
     expect(() => readRealObjects(save(content))).toThrow(message)
   })
@@ -118,7 +125,11 @@ describe('the nodes', () => {
   test('of a pool with several shapes are ten together, and include the rare shape', () => {
     const labels = { 'karpenter.sh/nodepool': 'default' }
     const nodes = range(20).map((i) => createNode(`n${i}`, { labels, room: { cpu: i === 19 ? '16' : '2' } }))
-    expect(listSizes(nodes)?.map((line) => line.split(' ')[1]).sort()).toEqual(['1', '9'])
+    expect(
+      listSizes(nodes)
+        ?.map((line) => line.split(' ')[1])
+        .sort(),
+    ).toEqual(['1', '9'])
   })
 
   test('include a control plane only if it accepts pods', () => {
@@ -133,7 +144,12 @@ describe('the nodes', () => {
   const select = (key: string, value: string) => createWeb({ nodeSelector: { [key]: value } })
   test.each([
     ['a label that no node has', general, select('team', 'ml'), ['general 2', 'pool-1 3']],
-    ['a device that no node has', general, createWeb({}, { resources: { limits: { 'a.io/gpu': 1 } } }), ['general 2', 'pool-1 3']],
+    [
+      'a device that no node has',
+      general,
+      createWeb({}, { resources: { limits: { 'a.io/gpu': 1 } } }),
+      ['general 2', 'pool-1 3'],
+    ],
     ['any node, while all are tainted', tainted, createWeb(), ['gpu 1', 'pool-1 3']],
     ['a pool whose taint it does not tolerate', tainted, select('eks.amazonaws.com/nodegroup', 'gpu'), ['gpu 1']],
     ["a platform's label", general, select('node.kubernetes.io/instance-type', 'm5.large'), ['general 2']],
@@ -272,7 +288,11 @@ describe('check.baseRef', () => {
     ['no commit', ['init -b main'], 'main'],
     ['no remote', ['init -b master', COMMIT, 'switch -c feature'], 'master'],
     ['no usual branch', ['init -b trunk', COMMIT], undefined],
-    ["the remote's HEAD", ['init -b main', COMMIT, REMOTE, track('main'), track('live/eu'), setHead('live/eu')], 'origin/live/eu'],
+    [
+      "the remote's HEAD",
+      ['init -b main', COMMIT, REMOTE, track('main'), track('live/eu'), setHead('live/eu')],
+      'origin/live/eu',
+    ],
     ['a stale HEAD', ['init -b main', COMMIT, REMOTE, track('master'), setHead('gone')], 'origin/master'],
     ['a remote of another name', ['init -b main', COMMIT, 'remote add hub ../absent'], 'hub/main'],
   ])('with %s', (_, commands, ref) => {

@@ -74,7 +74,9 @@ const createCrd = (plural: string, group: string) => ({
   kind: 'CustomResourceDefinition',
   metadata: { name: `${plural}.${group}` },
   spec: {
-    versions: [{ name: 'v1', schema: { openAPIV3Schema: { description: 'One.\n\nTwo.\n', type: 'object' } }, served: true }],
+    versions: [
+      { name: 'v1', schema: { openAPIV3Schema: { description: 'One.\n\nTwo.\n', type: 'object' } }, served: true },
+    ],
     group,
   },
 })
