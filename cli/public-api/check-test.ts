@@ -27,6 +27,7 @@ import {
 import { byLabel, listProblems, type Problem, toRefusalProblems } from '../check/suite/problems.ts'
 import { listOmissibleObjects, mayBeNeededToStart, omitConsequences } from '../check/suite/remainder.ts'
 import { listSuiteExperiments, type RefusedRun, runSuite, type SuiteRun } from '../check/suite/run.ts'
+import { listSingleNodeOmissions, SINGLE_NODE_NOTE, SINGLE_NODE_REASON } from '../check/suite/single-node.ts'
 import { prepareUpgrade, testUpgrade, type UpgradeResult } from '../check/suite/upgrade/case.ts'
 import { formatUpgradeLines } from '../check/suite/upgrade/format.ts'
 import { CONFIG_ORIGIN, type ConfigOrigin } from '../input/config.ts'
@@ -201,7 +202,9 @@ export function createCheckCases(
       'checkTest(app): app must come from loadConfig, as in checkTest(await loadConfig(import.meta.dirname)). To change it, write { ...app, nodes: 5 }.',
     )
   const updateCommand = updateCommands[process.env['npm_lifecycle_event'] === 'test' ? 'npm' : 'direct']
-  const all = listSuiteExperiments(origin)
+  const listed = listSuiteExperiments(origin)
+  const leftOut = listSingleNodeOmissions(app, origin)
+  const all = listed.filter((name) => !leftOut.includes(name))
   const waiting = new Set<ExperimentName>()
   const outcomes = new Map<ExperimentName, CaseOutcome | undefined>()
   let queue = Promise.resolve()
@@ -241,10 +244,13 @@ export function createCheckCases(
     if (isGitHubActions()) withRedactor(redactor, () => annotate(judged))
     for (const [i, name] of experiments.entries()) outcomes.set(name, judged[i])
   }
-  return all.map((experiment) => ({
+  return listed.map((experiment) => ({
     name: getCaseName(experiment),
     async run({ testFile, selected = [], isUpdate = false }) {
       claimBaseline(testFile, origin.config.file, outcomes)
+      // A reporter may hide the reason of a skipped test.
+      if (experiment === leftOut[0]) printErrorLine(SINGLE_NODE_NOTE)
+      if (leftOut.includes(experiment)) return { status: 'skipped', reason: SINGLE_NODE_REASON }
       for (const name of all) if (name === experiment || selected.includes(getCaseName(name))) waiting.add(name)
       queue = queue.then(() => runWaiting(isUpdate || isUpdateRequested()))
       await queue

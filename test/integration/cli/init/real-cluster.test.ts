@@ -197,8 +197,11 @@ describe('init --from', () => {
       apiGroups: ['gateway.networking.k8s.io', 'traefik.io'],
       externalHosts: ['collector.observability'],
     })
-    const results = await project.runCheck({ cases: ['start', 'drain', 'node-loss'], isUpdate: true })
-    expect(results).toEqual({ start: 'passed', drain: 'skipped', 'node-loss': 'skipped' })
+    expect(await project.runCheck({ cases: ['drain', 'node-loss'] })).toEqual({
+      drain: 'skipped',
+      'node-loss': 'skipped',
+    })
+    expect(await project.runCheck({ cases: ['start'], isUpdate: true })).toEqual({ start: 'passed' })
     expect((await project.init('--from', k3s())).out).toContain('lacks nothing')
   })
 
@@ -216,7 +219,10 @@ describe('init --from', () => {
     const report = await project.runStart()
     const lacking = ['PriorityClass/high', 'StorageClass/standard', 'IngressClass/nginx', 'GatewayClass/istio']
     for (const each of [...lacking, 'group monitoring.coreos.com']) expect(report).toContain(`${each} is missing`)
-    writeFileSync(join(project.folder, CONFIG), project.read(CONFIG).replace(/# (?=.*your cluster lacks it)/g, ''))
+    writeFileSync(
+      join(project.folder, CONFIG),
+      project.read(CONFIG).replace(/(?<=^ *)# (?=.*your cluster lacks it)/gm, ''),
+    )
     expect((await project.runCheck({ cases: ['start'], isUpdate: true }))['start']).toBe('passed')
   })
 
