@@ -116,7 +116,7 @@ function parseDocuments(source: string): unknown[] {
 
 function selectObjects(documents: readonly unknown[]): RealObjects {
   // kubectl writes the kind of a List after its items. A part of the items would be taken for the complete list.
-  if (documents.some((each) => isRecord(each) && 'items' in each && !/List$/.test(String(each['kind']))))
+  if (documents.some((each) => isRecord(each) && 'items' in each && !String(each['kind']).endsWith('List')))
     throw new Error('the list is cut off')
   const items = documents.flatMap(flattenList).filter(isRecord)
   const entries = Object.entries(KINDS).map(([name, { kind, group, schema }]) => {
