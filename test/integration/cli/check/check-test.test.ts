@@ -106,6 +106,7 @@ test('the first run has two lines for each cause, with the places of copied mani
     'To live with an error, add its line to check.suppress in orrery.config.yaml, with your reason:',
     '  - { object: "Service/default/stray", cause: "selector-mismatch", reason: "WHY" }',
     'To accept all but the errors in orrery.baseline.yaml, run: update',
+    expect.stringMatching(/^Upgrades are not tested. To test them, set check.baseRef /),
     expect.stringMatching(/^Checked 2 workloads in \d+ runs\. Downtime is not compared/),
     expect.stringMatching(/^\d+ assumptions? \(/),
   ])
