@@ -1,4 +1,4 @@
-/** The check applies objects as their tool does. `test/e2e/helm/upgrade-oracle.soak.test.ts` compares it with the tools. */
+/** The check applies objects as their tool does. `test/e2e/real-cluster/upgrade.soak.test.ts` has the real tools. */
 import { expect, test } from 'vitest'
 import { attachManifestSource } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'

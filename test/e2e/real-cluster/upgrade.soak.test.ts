@@ -12,9 +12,9 @@ import { createTempDirectory } from '#test/support/cli'
 import { job, object, service, web } from '#test/support/fixtures/manifest-check'
 import { useHelm, writeChartOf } from '#test/support/helm'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { explainMissing, type RealApiServer, startRealApiServer } from '#test/support/real-kubernetes'
+import { explainMissing } from '#test/support/real-kubernetes'
+import { RELEASE, startControlPlane } from './control-plane.ts'
 
-const RELEASE = '1.34.3'
 const directory = createTempDirectory()
 
 const single = (spec = {}, container = {}, pod = {}) => web({ replicas: 1, ...spec }, pod, container)
@@ -54,15 +54,16 @@ const CHANGES: Record<string, readonly [before: object, after: object]> = {
   "a Job's command": [object('batch/v1', 'Job', job('true')), object('batch/v1', 'Job', job('echo'))],
 }
 
-let server: RealApiServer | undefined
+let plane: Awaited<ReturnType<typeof startControlPlane>> | undefined
 let namespaceCount = 0
 beforeAll(async () => {
-  if (explainMissing(RELEASE) === undefined) server = await startRealApiServer(RELEASE, { isIsolationOptional: true })
-}, 180_000)
-afterAll(() => server?.stop())
+  if (explainMissing(RELEASE, ['kube-apiserver', 'kube-controller-manager']) === undefined)
+    plane = await startControlPlane()
+})
+afterAll(() => plane?.stop())
 
 function runReal(program: string, ...args: string[]) {
-  const env = { PATH: process.env['PATH'], HOME: directory, KUBECONFIG: server?.kubeconfig }
+  const env = { PATH: process.env['PATH'], HOME: directory, KUBECONFIG: plane?.kubeconfig }
   return spawnSync(program, args, { env, encoding: 'utf8' })
 }
 
@@ -71,7 +72,7 @@ const listPorts = ({ spec }: Service): string[] =>
 
 describe.for([4, 3, 'kubectl'] as const)('with %s', (tool) => {
   test.for(Object.entries(CHANGES))('%s', async ([, versions], context) => {
-    skipUnlessInstalled(context, `Kubernetes ${RELEASE}`, server !== undefined)
+    skipUnlessInstalled(context, `Kubernetes ${RELEASE}`, plane !== undefined)
     if (tool !== 'kubectl') useHelm(context, tool)
     const charts = versions.map((each) => writeChartOf(directory, [each]))
     const [before = '', after = ''] = charts.map((chart) => (tool === 'kubectl' ? join(chart, 'templates') : chart))
