@@ -23,7 +23,7 @@ export const formatObjectLocation = ({ object, file, line }: Finding): string =>
   file === undefined ? object : `${object} (${file}${line === undefined ? '' : `:${line}`})`
 
 /** What a printed entry of `check.suppress` has where the user must give a reason. */
-export const REASON_PLACEHOLDER = 'WHY'
+const REASON_PLACEHOLDER = 'WHY'
 
 /** Whether an entry of `check.suppress` hides an error from `checkTest`. */
 export const hasReason = ({ reason = '' }: { readonly reason?: string | undefined }): boolean =>

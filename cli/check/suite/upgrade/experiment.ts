@@ -47,7 +47,7 @@ async function runJobs(check: ManifestCheck, jobs: readonly ExperimentJob[], bas
   return results
 }
 
-export const isRefusal = ({ cause }: Violation): boolean => cause === 'rejected'
+const isRefusal = ({ cause }: Violation): boolean => cause === 'rejected'
 
 const listRefusals = (results: readonly ExperimentResult[]): Occurrence[] =>
   results.flatMap((run) => run.violations.filter(isRefusal).map((violation) => ({ run, violation })))
