@@ -35,6 +35,8 @@ export interface ReplayOptions {
   readonly skipSearch: readonly string[]
   /** Runs to try before a search, from an earlier result. */
   readonly matchingRuns?: MatchingRuns | undefined
+  /** Says whether to replay a recording, in the families that can replay a part. Default: all are replayed. */
+  readonly isSelected?: ((name: string, index: number) => boolean) | undefined
 }
 
 /** The outcome for one recording. It matches if there are no differences. */
@@ -68,7 +70,8 @@ export function createCaseFamily<C>(
     area,
     family,
     replay(folder, options) {
-      const outcomes = (read(folder) ?? []).map((record, index) => {
+      const outcomes = (read(folder) ?? []).flatMap((record, index) => {
+        if (options.isSelected?.(getRecordName(record, index), index) === false) return []
         try {
           return replayCase(record, options)
         } catch (error) {

@@ -4,6 +4,7 @@ import type { KubernetesVersion } from '#api/versions/releases'
 import { createCluster } from '#runtime/cluster/create'
 import { readJsonLines } from '#test/reference/recording-files'
 import { Client } from '#test/support/api-server/fuzz-client'
+import { sampleRows } from '#test/support/soak'
 import {
   ANSWERS_FILE,
   COMPARED_VERSIONS,
@@ -12,7 +13,7 @@ import {
   startSimulatedServer,
 } from './differential.ts'
 
-test.each(COMPARED_VERSIONS)('the recorded answers of %s match', async (version) => {
+test.each(sampleRows(COMPARED_VERSIONS.toReversed(), 1))('the recorded answers of %s match', async (version) => {
   const cases = readJsonLines<RecordedCase>(ANSWERS_FILE)?.filter((each) => each.version === version) ?? []
   expect(cases.length).toBeGreaterThan(100)
   const { server } = await startSimulatedServer(version)

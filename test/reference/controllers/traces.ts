@@ -20,10 +20,11 @@ const MODELLED_WRITERS: ReadonlySet<string> = new Set([
 export const createControllerTraceFamily = (category: string): RecordingFamily => ({
   area: 'controllers',
   family: `traces/${category}`,
-  replay(folder, { skipSearch, matchingRuns }) {
+  replay(folder, { skipSearch, matchingRuns, isSelected = () => true }) {
     const path = join(folder, 'controllers', 'traces', category)
     const delays = loadTimingComparators(folder)
-    const outcomes = listBaseNames(path, '.json').map((name): ReplayOutcome => {
+    const names = listBaseNames(path, '.json').filter(isSelected)
+    const outcomes = names.map((name): ReplayOutcome => {
       try {
         const trace = readJsonFile<ControllerTrace>(join(path, `${name}.json`)) as ControllerTrace
         const unmodelled = findUnmodelledWriters(trace)

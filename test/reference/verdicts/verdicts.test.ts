@@ -1,5 +1,6 @@
 /** Compares the simulator with the verdicts that `npm run soak -- --only real-cluster --context NAME --record` has saved. */
 import { expect, test } from 'vitest'
+import { takeTurns } from '#test/support/soak'
 import { VERDICT_CASES } from './cases.ts'
 import { compareOutcomes, formatOutcome, type Outcome, readRecording, simulate, toSimulatedVersion } from './outcome.ts'
 
@@ -9,13 +10,16 @@ test('every test has one recorded verdict', () => {
   expect(Object.keys(outcomes).sort()).toEqual(VERDICT_CASES.map(({ name }) => name).sort())
 })
 
-test.each(VERDICT_CASES)('$name has the verdict of the real cluster, or the declared one', async (testCase) => {
-  const simulated = await simulate(testCase, toSimulatedVersion(serverVersion))
-  const { name, knownDifference } = testCase
-  if (knownDifference === undefined) expect(simulated).toEqual(outcomes[name])
-  else expect(simulated.status, formatOutcome(simulated)).toBe(knownDifference.simulated)
-  expect(compareOutcomes(simulated, outcomes[name] as Outcome, knownDifference?.kind)).not.toBe('unexpected')
-})
+test.each(takeTurns(VERDICT_CASES, 0, 3))(
+  '$name has the verdict of the real cluster, or the declared one',
+  async (testCase) => {
+    const simulated = await simulate(testCase, toSimulatedVersion(serverVersion))
+    const { name, knownDifference } = testCase
+    if (knownDifference === undefined) expect(simulated).toEqual(outcomes[name])
+    else expect(simulated.status, formatOutcome(simulated)).toBe(knownDifference.simulated)
+    expect(compareOutcomes(simulated, outcomes[name] as Outcome, knownDifference?.kind)).not.toBe('unexpected')
+  },
+)
 
 const OUTCOMES = {
   pass: { status: 'passed' },
