@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { type Cluster, createCluster, type ImageBehaviour } from '#runtime/public-api/index'
 import { createCallChain, sendThroughChain } from '#test/bench/dependencies'
 import { countRestarts, createService, deployServices } from '#test/support/services'
+import { soakRows } from '#test/support/soak'
 
 type DependsOn = NonNullable<ImageBehaviour['dependsOn']>
 const DATABASE = createService('db', { port: 5432 })
@@ -166,12 +167,14 @@ describe('a call at the start', () => {
   })
   test.each([
     ['until pg_isready -h db; do sleep 1; done; ./migrate', 0],
-    ['while true; do if pg_isready; then break; fi; sleep 2; done', 0],
-    ['for i in $(seq 60); do if (pg_isready); then exit 0; fi; sleep 2; done; exit 1', 0],
     ['if pg_isready; then exit 0; fi; exit 1', 1],
     ['./migrate || true', 0],
     ['./migrate && exit 7', 1],
-    ['./prepare; ./migrate', 1],
+    ...soakRows<[string, number]>(
+      ['while true; do if pg_isready; then break; fi; sleep 2; done', 0],
+      ['for i in $(seq 60); do if (pg_isready); then exit 0; fi; sleep 2; done; exit 1', 0],
+      ['./prepare; ./migrate', 1],
+    ),
   ])('lets the script "%s" end with %i in an outage', (script, exitCode) => {
     expect(runJob({ command: ['sh', '-c', script] }, '30s')).toBe(exitCode)
   })

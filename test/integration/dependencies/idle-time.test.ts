@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { type ImageBehaviour, scenario } from '#runtime/public-api/index'
 import { runScenario } from '#runtime/public-api/testing'
 import { countRestarts, createService, deployServices } from '#test/support/services'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows, soakRows } from '#test/support/soak'
 
 const FAILURE_AT_MS = (IS_SOAK ? 300 : 12) * 60_000
 const API_PROFILE = { image: 'shop/api', dependsOn: [{ url: 'http://db', paths: ['/*'] }] }
@@ -17,8 +17,8 @@ const failFor = (is: 'failing' | 'unresponsive' | 'connection-refused'): Partial
 
 test.each([
   ['errors', failFor('failing')],
-  ['a hang', failFor('unresponsive')],
   ['a crash', { exitAfter: FAILURE_AT_MS, exitCode: 1, readyAfter: '40s' }],
+  ...soakRows<[string, Partial<ImageBehaviour>]>(['a hang', failFor('unresponsive')]),
 ])('a probe notices %s of its dependency after a long idle time', (_, profile) => {
   const [skipping, plain] = [true, false].map((skipIdle) => {
     const images = [API_PROFILE, { image: 'shop/db', ...profile }]

@@ -87,8 +87,8 @@ function observe(deployed: Cluster, script: Script) {
   return { outages, restarts: countRestarts(cluster, 'api') }
 }
 
-// CI has a refused call, an unanswered one, an error and a crash. The other scripts cause these in further ways.
-test.each(sampleRows(Object.entries(SCRIPTS), 4))('%s has the same effect on both', (_, script) => {
+// CI has a refused call and a crash. calls.test.ts checks what a profile does after the other failures.
+test.each(sampleRows(Object.entries(SCRIPTS), 2))('%s has the same effect on both', (_, script) => {
   const expected = observe(withProgram, script)
   expect(expected.outages).not.toEqual([])
   expect(observe(withProfile, script)).toEqual(expected)

@@ -104,10 +104,10 @@ describe('a probe that kills its container', () => {
   const slow = { ...probe, initialDelaySeconds: 45 }
   test.for<[string, object, boolean]>([
     ['liveness', { livenessProbe: probe, readinessProbe: probe }, true],
-    ['startup', { startupProbe: probe }, true],
     ['startup, before the next probe', { startupProbe: slow }, true],
     ['liveness, while the pod is ready again', { livenessProbe: slow }, true],
     ['a probe that fails by itself', { livenessProbe: { exec: { command: ['false'] } } }, false],
+    ...soakRows<[string, object, boolean]>(['startup', { startupProbe: probe }, true]),
   ])('names a dependency only if it has called that: %s', ([, probes, isNamed]) => {
     const cluster = booted.fork()
     cluster.apply(
@@ -262,7 +262,6 @@ endpoints: [{addresses: [10.244.1.9]}]`)
 
   test.for<[string, boolean, (cluster: Cluster) => void]>([
     ['a request', true, request],
-    ['a request from outside', true, (cluster) => request(cluster, 'http://node-1:30080', { from: 'outside' })],
     [
       'traffic',
       true,
@@ -304,6 +303,11 @@ endpoints: [{addresses: [10.244.1.9]}]`)
         request(cluster)
       },
     ],
+    ...soakRows<[string, boolean, (cluster: Cluster) => void]>([
+      'a request from outside',
+      true,
+      (cluster) => request(cluster, 'http://node-1:30080', { from: 'outside' }),
+    ]),
   ])('for %s is %s', ([, isGiven, check]) => {
     const report = explainFailure((cluster) => {
       deploy(cluster)

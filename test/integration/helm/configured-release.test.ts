@@ -12,6 +12,7 @@ import { checkManifests } from '#runtime/manifest-check/check-manifests'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { useHelm } from '#test/support/helm'
 import { readPagePayload } from '#test/support/report-page'
+import { sampleRows } from '#test/support/soak'
 
 const directory = createTempDirectory()
 const PASSWORD = 'unused-hunter2-password'
@@ -123,16 +124,19 @@ test('the release holds the objects as the test has copied, renamed and filtered
   expect(cluster.release('shop')).toMatchObject({ revision: 3, ready: true })
 })
 
-test.for([3, 4] as const)('apply still updates the objects of a release of Helm %i', async (major, context) => {
-  useHelm(context, major)
-  const { folder } = createProject()
-  const cluster = createCluster(await loadConfig(folder))
-  const { manifests = [] } = await loadConfig(folder, { set: ['extra=false'] })
-  cluster.apply(manifests)
-  expect(cluster.get('configmap', 'settings')?.data).toEqual({ mode: 'prod' })
-  cluster.waitForReady()
-  expect(cluster.release('shop')).toMatchObject({ revision: 1, ready: true })
-})
+test.for(sampleRows([3, 4] as const, 1))(
+  'apply still updates the objects of a release of Helm %i',
+  async (major, context) => {
+    useHelm(context, major)
+    const { folder } = createProject()
+    const cluster = createCluster(await loadConfig(folder))
+    const { manifests = [] } = await loadConfig(folder, { set: ['extra=false'] })
+    cluster.apply(manifests)
+    expect(cluster.get('configmap', 'settings')?.data).toEqual({ mode: 'prod' })
+    cluster.waitForReady()
+    expect(cluster.release('shop')).toMatchObject({ revision: 1, ready: true })
+  },
+)
 
 test('the values reach no report, and the manifest check gets no release', async (context) => {
   useHelm(context, 4)

@@ -229,8 +229,8 @@ describe('the routes of a chart', () => {
     expect(result.warnings).toEqual([])
   })
 
-  // The test above tries every form. CI breaks three of them.
-  test.each(sampleRows(Object.entries(ROUTES), 3))('fail with the cause for a wrong port in %s', async (_, create) => {
+  // The test above tries every form. CI breaks one of them.
+  test.each(sampleRows(Object.entries(ROUTES), 1))('fail with the cause for a wrong port in %s', async (_, create) => {
     const result = await runFirstTest(...WEB, ...create({ name: 'web', port: 81 }))
     expect(result.failures).toMatchObject([{ kind: 'eventually', property: expect.stringContaining('answers') }])
     expect(formatDiagnostics({ ...result, warnings: [] })).toContain('Service default/web has no port 81')

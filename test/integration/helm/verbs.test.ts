@@ -13,7 +13,7 @@ import { judge } from '#runtime/testing/engine/verdict'
 import { createTempDirectory } from '#test/support/cli'
 import { useHelm } from '#test/support/helm'
 import { AIMED_SEQUENCES, summarize } from '#test/support/helm-sequences'
-import { sampleRows } from '#test/support/soak'
+import { sampleRows, soakRows } from '#test/support/soak'
 
 const CHART = 'docs/examples/chart'
 const booted = createCluster({ nodes: 1 })
@@ -331,10 +331,12 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
 
     test.for<[Fault, number]>([
       [{ kind: 'crash', pods: 'job/web-migrate' }, 1],
-      [{ kind: 'delete', pods: 'job/web-migrate', force: true }, 1],
-      [{ kind: 'power', host: 'node-1', duration: '10s' }, 1],
       [{ kind: 'crash', process: 'kube-scheduler/cp-1' }, 0],
-      [{ kind: 'partition', from: 'node-1', duration: '10s' }, 0],
+      ...soakRows<[Fault, number]>(
+        [{ kind: 'delete', pods: 'job/web-migrate', force: true }, 1],
+        [{ kind: 'power', host: 'node-1', duration: '10s' }, 1],
+        [{ kind: 'partition', from: 'node-1', duration: '10s' }, 0],
+      ),
     ])('is repeated only for the runs that were hit: %j', ([fault, repeats]) => {
       const { reason, details } = install(fault, 'exit 1')
       expect(reason).toBe('HookFailed')
@@ -343,7 +345,7 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
 
     test.for<Fault>([
       { kind: 'fail-dns', duration: '1m' },
-      { kind: 'partition', from: 'node-1', duration: '1m' },
+      ...soakRows<Fault>({ kind: 'partition', from: 'node-1', duration: '1m' }),
     ])('succeeds once $kind no longer cuts its connection', (fault) => {
       expect(install(fault, 'nc -z -w 2 kubernetes 443').stderr).toBe('')
     })

@@ -5,6 +5,7 @@ import { asMeasurement, type Traffic } from '#runtime/cluster/traffic/traffic'
 import { checkManifests } from '#runtime/manifest-check/check-manifests'
 import { type Cluster, createCluster } from '#runtime/public-api/index'
 import { executeScenario, scenario } from '#runtime/testing/scenario/scenario'
+import { sampleRows } from '#test/support/soak'
 
 const images = [
   { image: 'self-client', program: await loadProgram('test/integration/programs/fixtures/self-client.mjs') },
@@ -46,7 +47,7 @@ const explain = (cluster: Cluster, target = 'pod/api') =>
 /** Sends ten seconds of work at once. */
 const sendBurst = (cluster: Cluster) => cluster.traffic('http://api', { perSecond: 1_000, requests: 20 })
 
-describe.each(['profile', 'nginx', 'program'])('the image %s', (image) => {
+describe.each(sampleRows(['profile', 'nginx', 'program'], 2))('the image %s', (image) => {
   test('serves half of its capacity, and reports the CPU that it used', () => {
     const cluster = deploy({ image, probe: liveness() })
     const requests = cluster.traffic('http://api', { perSecond: 1 })

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
+import { sampleRows } from '#test/support/soak'
 
 const ROOT = '/usr/share/nginx/html'
 const SITE = 'configMap: {name: site}'
@@ -183,7 +184,7 @@ describe('the start of a server', () => {
   })
 })
 
-describe.each([true, false])('with skipIdle: %s, a probe notices', (skipIdle) => {
+describe.each(sampleRows([true, false], 1))('with skipIdle: %s, a probe notices', (skipIdle) => {
   const start = (options: PodOptions) => deploy(options, createCluster({ nodes: 1, skipIdle }))
   function isReadyAfter(cluster: Cluster, minutes: number): boolean {
     cluster.run(minutes * 60_000)

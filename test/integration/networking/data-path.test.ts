@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { replayRecording } from '#runtime/actor-system/replay/record'
 import { asMeasurement } from '#runtime/cluster/traffic/traffic'
 import { type Cluster, type ClusterOptions, createCluster, type TrafficOptions } from '#runtime/public-api/index'
+import { sampleRows } from '#test/support/soak'
 
 const manifest = (kind: string, name: string, spec: string, behaviour = '') =>
   `{apiVersion: ${/Ingress|Policy/.test(kind) ? 'networking.k8s.io/' : ''}v1, kind: ${kind}, metadata: {name: ${name}, annotations: {orrery.dev/behaviour: "${behaviour}"}}, spec: {${spec}}}`
@@ -291,7 +292,7 @@ describe('requests and traffic', () => {
   })
 })
 
-test.each([false, true])('an egress policy must allow DNS (systemPods: %s)', (systemPods) => {
+test.each(sampleRows([false, true], 1))('an egress policy must allow DNS (systemPods: %s)', (systemPods) => {
   const policy = (rule: string) =>
     manifest(
       'NetworkPolicy',

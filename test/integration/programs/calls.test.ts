@@ -12,7 +12,7 @@ import { runTaskSync } from '#runtime/testing/engine/task'
 import { runScenario, type Scenario, scenario } from '#runtime/testing/scenario/scenario'
 import { type CheckScenarioOptions, checkScenario, createSeedStrategy } from '#runtime/testing/search/seeds'
 import { exploreFaults } from '#runtime/testing/search/systematic/explore-faults'
-import { soakRows } from '#test/support/soak'
+import { sampleRows, soakRows, takeTurns } from '#test/support/soak'
 
 const load = async (image: string) => ({
   image,
@@ -84,31 +84,37 @@ describe('a script', () => {
     ['http://profile/', 'profile:80', 'pod/profile'],
   ] as const
 
-  test.for(DESTINATIONS)('resets a silent connection to %s when its server ends', ([to, system, pods]) => {
-    const endings = [
-      [
-        (fork: Cluster) => fork.faults.inject({ kind: 'crash', pods, start: { after: '80s' } }),
-        /^ECONNRESET after 80s/,
-      ],
-      [
-        (fork: Cluster) => fork.faults.inject({ kind: 'delete', pods, start: { after: '10s' } }),
-        /^ECONNRESET after [14]\ds/,
-      ],
-    ] as const
-    for (const [end, outcome] of endings) {
-      const fork = cluster.fork()
-      fork.faults.inject({ kind: 'lose-response', silent: true, system, times: 1 })
-      end(fork)
-      expect(call(fork, to)).toMatch(outcome)
-    }
-  })
+  test.for(sampleRows(DESTINATIONS, 2))(
+    'resets a silent connection to %s when its server ends',
+    ([to, system, pods]) => {
+      const endings = [
+        [
+          (fork: Cluster) => fork.faults.inject({ kind: 'crash', pods, start: { after: '80s' } }),
+          /^ECONNRESET after 80s/,
+        ],
+        [
+          (fork: Cluster) => fork.faults.inject({ kind: 'delete', pods, start: { after: '10s' } }),
+          /^ECONNRESET after [14]\ds/,
+        ],
+      ] as const
+      for (const [end, outcome] of endings) {
+        const fork = cluster.fork()
+        fork.faults.inject({ kind: 'lose-response', silent: true, system, times: 1 })
+        end(fork)
+        expect(call(fork, to)).toMatch(outcome)
+      }
+    },
+  )
 
-  test.for(DESTINATIONS.slice(0, 2))('resets a silent connection to %s when its server exits', ([to, system]) => {
-    const fork = cluster.fork()
-    fork.request('http://ledger/exit')
-    fork.faults.inject({ kind: 'lose-response', silent: true, system, times: 1 })
-    expect(call(fork, to)).toBe('ECONNRESET after 30s')
-  })
+  test.for(takeTurns(DESTINATIONS.slice(0, 2), 1))(
+    'resets a silent connection to %s when its server exits',
+    ([to, system]) => {
+      const fork = cluster.fork()
+      fork.request('http://ledger/exit')
+      fork.faults.inject({ kind: 'lose-response', silent: true, system, times: 1 })
+      expect(call(fork, to)).toBe('ECONNRESET after 30s')
+    },
+  )
 
   test('keeps a connection silent that its HTTP server closes after the response', () => {
     cluster.faults.inject({ kind: 'lose-response', silent: true, system: 'ledger:80', times: 1 })
@@ -283,10 +289,15 @@ describe('the default search', () => {
     expect(verdict.coverage.points).toEqual({ tried: 5, unfired: 0, total: 5 })
   })
 
-  test.for([
-    ['a crash', /^crash .* to ledger:80/, 'An injected crash fault was active; if the request is allowed to fail'],
-    ['an outage', /^take ledger:80 down/, 'An injected fail-request fault was still active'],
-  ] as const)('says that %s was active when the script demanded an answer', ([, point, advice]) => {
+  test.for(
+    sampleRows(
+      [
+        ['a crash', /^crash .* to ledger:80/, 'An injected crash fault was active; if the request is allowed to fail'],
+        ['an outage', /^take ledger:80 down/, 'An injected fail-request fault was still active'],
+      ] as const,
+      1,
+    ),
+  )('says that %s was active when the script demanded an answer', ([, point, advice]) => {
     const points = listPoints({}).filter((each) => point.test(describeFault(each)))
     const verdict = runScenario(withStandIn(order('/repaired')), { seed: 1, faults: points.slice(0, 1) })
     expect(formatDiagnostics(verdict)).toContain(advice)

@@ -9,12 +9,18 @@ import { beforeAll, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { type Cluster, createCluster } from '#runtime/public-api/index'
 import { createLauncher } from '#test/support/launcher'
+import { takeTurns } from '#test/support/soak'
 import { expectSameAsNode } from './compare-with-node.ts'
 
 const FOLDER = 'test/integration/programs/oracle'
 
 const AREAS = readdirSync(FOLDER).filter((name) => name !== 'package.json' && name !== 'public')
-const PROGRAMS = AREAS.flatMap((area) => readdirSync(join(FOLDER, area)).map((file) => `${area}/${file}`))
+/** These mostly run Node's own code, or reach the simulator through the other areas. CI runs a third of them. */
+const SAMPLED_AREAS = ['aborts', 'fetch', 'libraries', 'streams']
+const PROGRAMS = AREAS.flatMap((area) => {
+  const programs = readdirSync(join(FOLDER, area)).map((file) => `${area}/${file}`)
+  return SAMPLED_AREAS.includes(area) ? takeTurns(programs, 0, 3) : programs
+})
 
 const launch = createLauncher()
 let base: Cluster

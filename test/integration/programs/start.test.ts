@@ -12,6 +12,7 @@ import { type Cluster, createCluster, scenario } from '#runtime/public-api/index
 import { checkManifests, runScenario } from '#runtime/public-api/testing'
 import { service, web } from '#test/support/fixtures/manifest-check'
 import { createSymbolicLink, skipUnlessInstalled } from '#test/support/prerequisites'
+import { sampleRows, soakRows } from '#test/support/soak'
 
 const scripts = {
   start: 'node src/server.js',
@@ -237,14 +238,16 @@ describe('commands', () => {
 
 test.each([
   ['true', 'npx absent up s3cret && node .', false, 'inconclusive'],
-  ['true', 'absent up; host-cli dist/server.js', false, 'inconclusive'],
   ['node dist/absent.js', 'node .', false, 'inconclusive'],
-  ['npm run start:absent', 'node .', false, 'inconclusive'],
   ['true', 'npm run start:absent && node .', false, 'inconclusive'],
-  ['npx absent up', 'node .', false, 'inconclusive'],
   ['absent up', 'node --env-file=.env .', true, 'inconclusive'],
   ['absent up', 'npx absent up && tsx src/server.js', true, 'passed'],
   ['npx schema up', 'chown 1 /tmp && npx schema up && node .', false, 'failed'],
+  ...soakRows<[string, string, boolean, string]>(
+    ['true', 'absent up; host-cli dist/server.js', false, 'inconclusive'],
+    ['npm run start:absent', 'node .', false, 'inconclusive'],
+    ['npx absent up', 'node .', false, 'inconclusive'],
+  ),
 ])('after the init container `%s` and `%s`, a test that asserts %s is %s', (init, main, holds, status) => {
   const toContainers = (name: string, script: string) => [{ name, image: 'plain', command: ['sh', '-c', script] }]
   const spec = { initContainers: toContainers('init', init), containers: toContainers('main', main) }
@@ -386,17 +389,22 @@ describe('compared with the real programs', () => {
     return { log: log.trim(), exitCode: code ?? 128 + constants.signals[signal as NodeJS.Signals] }
   }
 
-  test.each([
-    'seed a --no-cache',
-    '--no-cache --tsconfig tsconfig.json -r ./a.js --import ./c.mjs seed.ts',
-    'load-seed.js',
-    'task',
-    'typed/main.ts',
-    'seed.js',
-    'b',
-    'b.js',
-    'typed/module.mts',
-  ])('tsx %s', async (line) => {
+  test.each(
+    sampleRows(
+      [
+        'seed a --no-cache',
+        '--no-cache --tsconfig tsconfig.json -r ./a.js --import ./c.mjs seed.ts',
+        'load-seed.js',
+        'task',
+        'typed/main.ts',
+        'seed.js',
+        'b',
+        'b.js',
+        'typed/module.mts',
+      ],
+      3,
+    ),
+  )('tsx %s', async (line) => {
     const tsx = createRequire(import.meta.url).resolve('tsx/cli')
     const expected = await runOnHost([process.execPath, tsx, ...line.split(' ')], 'dash')
     const cluster = startPod({ command: ['sh', '-c', `exec tsx ${line} 2>/dev/null`] })
@@ -409,14 +417,16 @@ describe('compared with the real programs', () => {
     ['dash', 'npm run direct'],
     ['ash', 'npm start'],
     ['dash', 'npm run job x -- --y'],
-    ['dash', 'npm run job --ignore-scripts'],
-    ['dash', 'npm run missing'],
-    ['dash', 'npm run setup'],
     ['dash', 'npx -y --offline schema "a b" -y -- c'],
-    ['dash', 'npm exec --offline schema a -y -- --b'],
     ['dash', `npx -c 'schema $npm_lifecycle_event; node src/server.js'`],
-    ['dash', 'npm run --if-present missing'],
     ['dash', `env NODE_OPTIONS='--import=./c.mjs -r "./a.js"' node --require ./b.js -- tool.js -r`],
+    ...soakRows<readonly [string, string]>(
+      ['dash', 'npm run job --ignore-scripts'],
+      ['dash', 'npm run missing'],
+      ['dash', 'npm run setup'],
+      ['dash', 'npm exec --offline schema a -y -- --b'],
+      ['dash', 'npm run --if-present missing'],
+    ),
   ])('%s: %s', async ([shell, line], context) => {
     // Debian keeps its dash from being replaced by the last command, unlike other builds.
     const isInstalled = spawnSync('dash', ['-c', 'test -e /etc/debian_version && busybox true']).status === 0

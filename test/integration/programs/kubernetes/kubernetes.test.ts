@@ -4,7 +4,7 @@ import { loadProgram } from '#cli/public-api/node'
 import { type Cluster, type ClusterOptions, createCluster, scenario } from '#runtime/public-api/index'
 import { exploreFaults } from '#runtime/public-api/testing'
 import { makePod } from '#test/support/make-pod'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 
 const loadImages = async (name: string) => [
   { image: 'own', program: await loadProgram(new URL(`${name}.mjs`, import.meta.url)) },
@@ -65,7 +65,7 @@ test("a program shares its container's files and volumes", async () => {
 })
 
 describe('the Kubernetes API', () => {
-  test.each([{ controlPlanes: 3 }, { systemPods: true }, {}])(
+  test.each(sampleRows<ClusterOptions>([{ systemPods: true }, { controlPlanes: 3 }, {}], 1))(
     'needs a valid token and a role, and a partition holds back a watch: %j',
     async (options) => {
       const cluster = await start('watcher', options)

@@ -180,7 +180,7 @@ describe('the recorded rollouts behind Traefik', () => {
   }
   // The longest pauses repeat that of three seconds.
   const rows = TRAEFIK_ROLLOUTS.rollouts.filter(({ preStopMs }) => IS_SOAK || preStopMs <= 3_000)
-  test.each(rows)('$replicas replicas, a pause of $preStopMs ms, retries: $retryMiddleware', (row) => {
+  test.each(takeTurns(rows, 0, 2))('$replicas replicas, a pause of $preStopMs ms, retries: $retryMiddleware', (row) => {
     const { replicas, preStopMs, retryMiddleware, runs } = row
     const { requests } = rollOut({
       className: 'traefik',

@@ -42,8 +42,8 @@ describe.each(['dash', 'bash'] as const)('%s in Debian', (shell) =>
   testAgainstBusyBox(readScripts('debian'), { setup, shell, image: 'debian' }),
 )
 describe("in an unknown image, a script has the result of GNU's tools or raises an assumption", () => {
-  // CI compares every script with BusyBox above, and repeats a fifth of them here.
-  const readSample = (name: string) => takeTurns(readScripts(name), 0, 5)
+  // CI compares every script with BusyBox above, and repeats a tenth of them here.
+  const readSample = (name: string) => takeTurns(readScripts(name), 0, 10)
   const gnu = { image: 'app', mayReportDifference: true } as const
   describe.each(Object.entries(SUITES))('%s in dash', (name, options) => {
     const clients = ['network', 'invalid-arguments'].includes(name) && {

@@ -21,6 +21,7 @@ import {
   WRITER,
   withMetadata,
 } from '#test/support/secret-writers'
+import { sampleRows } from '#test/support/soak'
 
 const booted = createCluster({ nodes: 1, images: [{ image: 'acme/reader', creates: [] }] })
 const directory = createTempDirectory()
@@ -251,12 +252,17 @@ describe('under Helm', () => {
     expect(() => booted.fork().helm(command)).toThrow('Exceeded\n  The hook needs Role/default/certs, which')
   })
 
-  test.each([
-    ['the name and the right', true, writer],
-    ['another name', false, withArgs('tsl')],
-    ['another namespace', false, withArgs('kube-system/tls')],
-    ['no right', false, [account, job]],
-  ])('a hook that had %s has written what an upgrade first mounts: %s', (_, isWritten, first) => {
+  test.each(
+    sampleRows(
+      [
+        ['the name and the right', true, writer],
+        ['another name', false, withArgs('tsl')],
+        ['another namespace', false, withArgs('kube-system/tls')],
+        ['no right', false, [account, job]],
+      ],
+      2,
+    ),
+  )('a hook that had %s has written what an upgrade first mounts: %s', (_, isWritten, first) => {
     const cluster = booted.fork()
     cluster.helm(release(...toHooks(first, 'pre-install'), createWorkload('web')))
     const { exitCode } = cluster.helm.attempt(release(...toHooks(writer, 'pre-install'), createGate()))
