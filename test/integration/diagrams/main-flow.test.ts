@@ -14,6 +14,7 @@ import { readSvgSize } from '#runtime/diagrams/svg'
 import { CONTROL_LOOP } from '#runtime/inspection/pictures/component-boxes'
 import { drawStatechart } from '#runtime/public-api/diagrams'
 import { findSlideDefects, getPrintedTextPt } from '#test/support/slide-geometry'
+import { takeTurns } from '#test/support/soak'
 import { findGeometryDefects } from './geometry.ts'
 
 const machines = [...builtInMachines, ...GENERIC_MACHINES.map(createGenericMachine)]
@@ -24,27 +25,34 @@ test('the binding cycle has a main flow', () => {
   expect(machinesWithFlow).toContain(findBuiltInMachine('binding-cycle').machine)
 })
 
-test.each(machinesWithFlow)('the main flow of $id is a legible projection of its machine', async (machine) => {
-  const statechart = describeStatechart(machine)
-  const flow = createMainFlowView(statechart) ?? expect.unreachable()
-  expect(flow.nodes.filter(({ id, state }) => state && !isReachable(flow.edges, 'initial:', id))).toEqual([])
-  expect(() => createMainFlowView({ ...statechart, transitions: [] })).toThrow('no transitions join these steps')
+// reference-pages.test.ts checks the geometry and the size of print of every flow, so CI lays out a sample here.
+test.each(takeTurns(machinesWithFlow, 0, 4))(
+  'the main flow of $id is a legible projection of its machine',
+  async (machine) => {
+    const statechart = describeStatechart(machine)
+    const flow = createMainFlowView(statechart) ?? expect.unreachable()
+    expect(flow.nodes.filter(({ id, state }) => state && !isReachable(flow.edges, 'initial:', id))).toEqual([])
+    expect(() => createMainFlowView({ ...statechart, transitions: [] })).toThrow('no transitions join these steps')
 
-  const layout = await layoutFlow(flow)
-  expect(getPrintedTextPt(renderStatechartSvg(layout))).toBeGreaterThanOrEqual(7)
-  const defects = findGeometryDefects(layout)
-  // A flow usually starts on the left.
-  expect(defects.filter((defect) => !defect.endsWith('start at the top'))).toEqual([])
-  expect((await drawStatechart(machine, { slide: true })).map(findSlideDefects)).toEqual([[]])
-})
+    const layout = await layoutFlow(flow)
+    expect(getPrintedTextPt(renderStatechartSvg(layout))).toBeGreaterThanOrEqual(7)
+    const defects = findGeometryDefects(layout)
+    // A flow usually starts on the left.
+    expect(defects.filter((defect) => !defect.endsWith('start at the top'))).toEqual([])
+    expect((await drawStatechart(machine, { slide: true })).map(findSlideDefects)).toEqual([[]])
+  },
+)
 
-test.each(machinesWithFlow)('the main flow of $id fits into Details on a screen of 1,280 × 720', async (machine) => {
-  // This height leaves Why its question and a few lines.
-  const panel = { width: 491, height: 400 }
-  const layout = await layoutChartForm(describeStatechart(machine), '', 'flow', panel, [])
-  const { width, height } = readSvgSize(renderStatechartSvg(layout))
-  expect(Math.min(panel.width / width, panel.height / height)).toBeGreaterThanOrEqual(MIN_LEGIBLE_SCALE)
-})
+test.each(takeTurns(machinesWithFlow, 2, 4))(
+  'the main flow of $id fits into Details on a screen of 1,280 × 720',
+  async (machine) => {
+    // This height leaves Why its question and a few lines.
+    const panel = { width: 491, height: 400 }
+    const layout = await layoutChartForm(describeStatechart(machine), '', 'flow', panel, [])
+    const { width, height } = readSvgSize(renderStatechartSvg(layout))
+    expect(Math.min(panel.width / width, panel.height / height)).toBeGreaterThanOrEqual(MIN_LEGIBLE_SCALE)
+  },
+)
 
 test.each(CONTROL_LOOP.nodes)('the step $title of the control loop is a real state', (step) => {
   const [machineId, state = ''] = step.id.split(':')

@@ -14,21 +14,8 @@ enableHelm()
 const charts = createTempDirectory()
 const booted = createCluster({ nodes: 2, metricsServer: true })
 
-/** CI has one story about each kind of workload, edit and failure. The others are variations. */
-const CI_STORIES = [
-  'rollout',
-  'settings',
-  'customResource',
-  'stateful',
-  'daemon',
-  'jobs',
-  'cron',
-  'drain',
-  'oom',
-  'badImage',
-  'nodeLoss',
-  'hpa',
-]
+/** CI has a story about an edit, about each way to run pods, and about two failures. The others are variations. */
+const CI_STORIES = ['rollout', 'settings', 'stateful', 'jobs', 'oom', 'nodeLoss']
 
 test.each(Object.entries(STORIES).filter(([name]) => IS_SOAK || CI_STORIES.includes(name)))(
   'every picture agrees with the story %s',

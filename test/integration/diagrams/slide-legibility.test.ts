@@ -27,7 +27,7 @@ const OTHER_VIEWS = [
   '--architecture',
 ]
 
-test.each(sampleRows([...builtInMachines, ...lifecycleMachines], 5))(
+test.each(sampleRows([...builtInMachines, ...lifecycleMachines], 2))(
   'the slides of $id are legible',
   async (machine) => {
     const layouts = await layoutStatechartSlides(describeStatechart(machine), {})

@@ -3,6 +3,7 @@ import type { Duration } from '#actor-model/options/duration'
 import { formatCauses } from '#runtime/inspection/explanations/format'
 import { formatDiagnostics } from '#runtime/testing/engine/verdict'
 import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
+import { IS_SOAK } from '#test/support/soak'
 import { forkCluster } from './ask.ts'
 import { web } from './questions.ts'
 
@@ -175,16 +176,28 @@ function play(steps: readonly string[]) {
   return cluster
 }
 
-test.each(Object.entries(STORIES))('an explanation names %s', (_, steps) => {
-  const text = formatCauses(play(steps).why('deployment/web'))
-  const commands = steps.filter((step) => !/^[\n\d]/.test(step))
-  const marked = commands.map((step) => {
-    const command = step.replace(/^[+?]/, '')
-    const line = text.split('\n').find((each) => each.includes(`kubectl ${command}`))
-    return line === undefined ? command : `${line.includes('may be unrelated') ? '?' : '+'}${command}`
-  })
-  expect(marked, text).toEqual(commands)
-})
+/** Each of these differs from another story only in how the pod fails, or by lacking an edit. */
+const VARIATIONS = [
+  'a rollout that crashes later',
+  'a rollout that runs out of memory after a harmless edit',
+  'a rollout that turns unready after a harmless edit',
+  'a mounted ConfigMap that fails a liveness probe',
+  'variables with which a probe never passes',
+]
+
+test.each(Object.entries(STORIES).filter(([name]) => IS_SOAK || !VARIATIONS.includes(name)))(
+  'an explanation names %s',
+  (_, steps) => {
+    const text = formatCauses(play(steps).why('deployment/web'))
+    const commands = steps.filter((step) => !/^[\n\d]/.test(step))
+    const marked = commands.map((step) => {
+      const command = step.replace(/^[+?]/, '')
+      const line = text.split('\n').find((each) => each.includes(`kubectl ${command}`))
+      return line === undefined ? command : `${line.includes('may be unrelated') ? '?' : '+'}${command}`
+    })
+    expect(marked, text).toEqual(commands)
+  },
+)
 
 test.each([
   ['set image', 'busybox', ['set image cronjob/rep rep=missing']],
@@ -201,7 +214,7 @@ test.each([
   expect(text).toContain(`kubectl ${command}`)
 })
 
-test('harmless rollouts do not displace a later one that fails slowly', () => {
+test.runIf(IS_SOAK)('harmless rollouts do not displace a later one that fails slowly', () => {
   const harmless = ['A', 'B', 'C'].flatMap((name) => [`set env deploy/web ${name}=1`, '30s'])
   const steps = failingLater('rm /tmp/ok').flatMap((step) => (step === BREAK ? [...harmless, step] : step))
   expect(formatCauses(play([...steps, RESTART, '170s']).why('deployment/web'))).toContain('env[FAIL]')

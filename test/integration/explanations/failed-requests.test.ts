@@ -5,7 +5,7 @@ import type { TrafficOptions } from '#runtime/cluster/traffic/traffic'
 import { formatCauses } from '#runtime/inspection/explanations/format'
 import { formatDiagnostics } from '#runtime/testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
-import { IS_SOAK, takeTurns } from '#test/support/soak'
+import { IS_SOAK, sampleRows, soakRows, takeTurns } from '#test/support/soak'
 import { web } from './questions.ts'
 
 const base = createCluster({
@@ -181,7 +181,7 @@ describe.each(Object.entries(INCIDENTS))('%s', (name, { cause, object, explanati
     expect(result.object).toMatch(object)
   })
 
-  test.runIf(IS_SOAK || turn % 3 === 1)('explains a later assertion on the outages', () => {
+  test.runIf(IS_SOAK || turn % 6 === 1)('explains a later assertion on the outages', () => {
     const { text } = report(({ cluster, traffic, assert, run }) => {
       const requests = traffic('http://web', { perSecond: 2 })
       cause(cluster)
@@ -192,7 +192,7 @@ describe.each(Object.entries(INCIDENTS))('%s', (name, { cause, object, explanati
   })
 
   if (lasts)
-    test.runIf(IS_SOAK || turn % 3 === 2)('explains a single request a minute later', () => {
+    test.runIf(IS_SOAK || turn % 6 === 5)('explains a single request a minute later', () => {
       const { text } = report(({ cluster, request, assert, run }) => {
         cause(cluster)
         run('1m')
@@ -216,19 +216,21 @@ const HTTP_ROUTE = `
 
 test.each([
   ['delete ingress shop', toIngress('shop', '/'), /kubectl delete.*deleted Ingress default\/shop/s],
-  [
-    `patch ingress shop --type=json -p '[{"op":"add","path":"/spec/rules/0/host","value":"a.io"}]'`,
-    toIngress('shop', '/'),
-    /kubectl patch/,
-  ],
   ['delete gateway shop', HTTP_ROUTE, /kubectl delete.*deleted Gateway default\/shop/s],
-  ['delete gatewayclass nginx', HTTP_ROUTE, /deleted GatewayClass .*nginx/],
-  ['delete httproute shop', HTTP_ROUTE, /deleted HTTPRoute default\/shop/],
   [
     `patch gateway shop --type=json -p '[{"op":"add","path":"/spec/listeners/0/hostname","value":"a.io"}]'`,
     HTTP_ROUTE,
     /kubectl patch.*Gateway default\/shop/s,
   ],
+  ...soakRows<[string, string, RegExp]>(
+    [
+      `patch ingress shop --type=json -p '[{"op":"add","path":"/spec/rules/0/host","value":"a.io"}]'`,
+      toIngress('shop', '/'),
+      /kubectl patch/,
+    ],
+    ['delete gatewayclass nginx', HTTP_ROUTE, /deleted GatewayClass .*nginx/],
+    ['delete httproute shop', HTTP_ROUTE, /deleted HTTPRoute default\/shop/],
+  ),
 ])('a 404 leads back to kubectl %s', (command, manifests, explanation) => {
   const { text } = report(({ apply, kubectl, request, assert, run }) => {
     kubectl('delete ingress web')
@@ -320,7 +322,7 @@ test.each<[string, (cluster: Cluster) => void]>([
   expect(text).not.toMatch(/--replicas=0|kubectl label/)
 })
 
-test.each([0, 1])('two wrong edits of a selector, made at %i replicas, are both named', (replicas) => {
+test.each(sampleRows([0, 1], 1))('two wrong edits of a selector, made at %i replicas, are both named', (replicas) => {
   const { text } = report(({ cluster, kubectl, run, assert }) => {
     kubectl.scale('deployment/web', replicas)
     for (const app of ['typo', 'other']) {

@@ -278,9 +278,9 @@ test.each(byForm(UNLINKED))('the changes of a trace include the fault %s', (_, e
   expect(sentences).toContainEqual(expect.stringContaining(`fault: ${getLine(each)}`))
 })
 
-// In CI, each form has one of the owners.
+// In CI, every third form has one of the owners.
 for (const [turn, owner] of (['script', 'generated'] as const).entries())
-  test.for(takeTurns(byForm([...CASES, ...UNLINKED]), turn, 2))(
+  test.for(takeTurns(byForm([...CASES, ...UNLINKED]), 3 * turn, 6))(
     `a failure and an unrelated question list the ${owner} fault %s`,
     ([form, each], { skip }) => {
       skip(form === 'reset in pods' && !runsPrograms, 'this host cannot run programs')

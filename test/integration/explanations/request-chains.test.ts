@@ -11,6 +11,7 @@ import { recordTrace } from '#runtime/public-api/diagrams'
 import { formatDiagnostics, type Verdict } from '#runtime/testing/engine/verdict'
 import { runModel } from '#runtime/testing/model/run-model'
 import { runScenario, type ScenarioBody, scenario } from '#runtime/testing/scenario/scenario'
+import { soakRows } from '#test/support/soak'
 import { web } from './questions.ts'
 
 const base = createCluster({ nodes: 2, cni: 'calico', ingress: true })
@@ -102,8 +103,12 @@ test('a headless Service names its dead pod, and then itself', () => {
 test.each<[string, (cluster: Cluster) => unknown, RegExp]>([
   ['a drain', drain, EVICTION],
   ['a policy', deny, /created NetworkPolicy default\/deny/],
-  ['a lost node', (c) => c.faults.powerOff('node-2'), /node-2 lost power/],
   ['a wrong host', (c) => c.kubectl('set env deployment/api DB=bd'), /kubectl set env/],
+  ...soakRows<[string, (cluster: Cluster) => unknown, RegExp]>([
+    'a lost node',
+    (c) => c.faults.powerOff('node-2'),
+    /node-2 lost power/,
+  ]),
 ])('an eventually on recent traffic follows dependencies to %s', (_, cause, expected) => {
   const text = explain(({ cluster, traffic, run, eventually }) => {
     cause(cluster)
@@ -116,9 +121,9 @@ test.each<[string, (cluster: Cluster) => unknown, RegExp]>([
 })
 
 test.each([
-  ['a readiness probe', 'db:80', toProbe('readiness')],
   ['a liveness probe', 'db:80', toProbe('liveness')],
   ['a readiness probe with two calls', 'http://api', toProbe('readiness')],
+  ...soakRows<[string, string, string]>(['a readiness probe', 'db:80', toProbe('readiness')]),
 ])('%s leads to what has happened to its dependency, also after the recovery', (_, url, probe) => {
   const text = explain(({ cluster, traffic, run, assert }) => {
     deploy(cluster, 'probed', `${url} paths=/health`, probe)
@@ -141,13 +146,13 @@ test.each<[string, string, (cluster: Cluster) => unknown, RegExp]>([
     (c) => c.kubectl('delete service db'),
     /kubectl delete service db/,
   ],
-  [
+  ['a probe behind a policy', 'db:80 paths=/health', deny, /created NetworkPolicy default\/deny/],
+  ...soakRows<[string, string, (cluster: Cluster) => unknown, RegExp]>([
     'a probe with two calls',
     'http://api paths=/health',
     (c) => c.kubectl('scale deployment db --replicas=0'),
     /kubectl scale/,
-  ],
-  ['a probe behind a policy', 'db:80 paths=/health', deny, /created NetworkPolicy default\/deny/],
+  ]),
 ])('waitForReady explains %s', (_, dependency, cause, expected) => {
   const text = explain(({ cluster }) => {
     cause(cluster)

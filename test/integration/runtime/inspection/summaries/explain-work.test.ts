@@ -21,6 +21,7 @@ import { explainRun } from '#runtime/inspection/summaries/summary'
 import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 import { defineController } from '#runtime/public-api/index'
 import { buildPod } from '#runtime/testing/graph/manifests'
+import { sampleRows } from '#test/support/soak'
 
 const controller = defineController({
   for: { group: 'example.com', kind: 'Site' },
@@ -228,19 +229,22 @@ describe('workloads that end', () => {
   })
 })
 
-test.each([4, 8])('an autoscaler with at most %i replicas lights its scaling, and not its later readings', (max) => {
-  const { recorded, at } = record({ nodes: 1, metricsServer: true }, (run, mark) => {
-    run.kubectl('create deployment web --image=nginx')
-    run.kubectl('set resources deployment/web --requests=cpu=100m')
-    run.kubectl(`autoscale deployment web --min=1 --max=${max} --cpu-percent=50`)
-    run.load('deployment/web', { cpu: '300m' })
-    run.run('120s')
-    mark('scaled')
-  })
-  const address = 'horizontal-pod-autoscaler-controller/cp-1/default/web'
-  expect(listLitSteps(recorded, address, at('scaled'))).toContain('Scale target')
-  expect(explainActorWork(recorded, address, at('scaled')).question).toMatch(/Deployment default\/web change \(scale/)
-})
+test.each(sampleRows([4, 8], 1))(
+  'an autoscaler with at most %i replicas lights its scaling, and not its later readings',
+  (max) => {
+    const { recorded, at } = record({ nodes: 1, metricsServer: true }, (run, mark) => {
+      run.kubectl('create deployment web --image=nginx')
+      run.kubectl('set resources deployment/web --requests=cpu=100m')
+      run.kubectl(`autoscale deployment web --min=1 --max=${max} --cpu-percent=50`)
+      run.load('deployment/web', { cpu: '300m' })
+      run.run('120s')
+      mark('scaled')
+    })
+    const address = 'horizontal-pod-autoscaler-controller/cp-1/default/web'
+    expect(listLitSteps(recorded, address, at('scaled'))).toContain('Scale target')
+    expect(explainActorWork(recorded, address, at('scaled')).question).toMatch(/Deployment default\/web change \(scale/)
+  },
+)
 
 describe('the loss of a control plane node', () => {
   const { recorded, why } = record({ nodes: 1, controlPlanes: 3 }, (run, mark) => {
