@@ -4,6 +4,7 @@ import type { NodePool } from '#runtime/cluster-state/options/node-options'
 import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#runtime/public-api/testing'
 import { requesting } from '#test/support/autoscaled-cluster'
 import { cronJob, crowded, script, together, web } from '#test/support/fixtures/manifest-check'
+import { soakRows } from '#test/support/soak'
 
 type Manifests = Parameters<typeof checkManifests>[0]
 
@@ -70,8 +71,8 @@ test('the only node is not powered off, because no pod is evicted while no node 
 
 test.each([
   ['node-loss', 3, []],
-  ['zone-loss', 3, []],
   ['node-loss', 2, ['warning capacity']],
+  ...soakRows<readonly [ExperimentName, number, readonly string[]]>(['zone-loss', 3, []]),
 ] as const)(
   'after %s, a pool with a maxSize of %i treats the lost node as an old one',
   (experiment, maxSize, causes) => {

@@ -6,6 +6,7 @@ import { checkCommand } from '#cli/commands/check'
 import { type CheckManifestsOptions, checkManifests } from '#runtime/public-api/testing'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { object } from '#test/support/fixtures/manifest-check'
+import { soakRows } from '#test/support/soak'
 
 function tier(name: string, { behaviour = '', replicas = 2, container = {} } = {}) {
   const labels = { app: name }
@@ -55,7 +56,6 @@ test.each<[string, Experiment, ReturnType<typeof createShop>, string[]]>([
   ['a policy that blocks the start', 'deploy', [...createShop(AT_START), DENY_DB], [DENIED]],
   ['a host that the input lacks', 'deploy', createShop('bd:80'), [`warning dependency ${API}`]],
   ['a wrong host at the start', 'deploy', createShop('bd:80 atStart=true'), [`error dependency ${API}`]],
-  ['a wrong host behind a probe', 'deploy', createShop('bd:80 paths=*'), [`error dependency ${API}`]],
   ['a wrong port', 'deploy', createShop('db:81'), [`error dependency ${API}`]],
   [
     'an error on the called path',
@@ -78,12 +78,6 @@ test.each<[string, Experiment, ReturnType<typeof createShop>, string[]]>([
     [`error image-pull ${DB}`, `warning dependency ${API}`],
   ],
   [
-    'a cycle at the start',
-    'deploy',
-    createShop(AT_START, { behaviour: 'dependsOn: api:80 atStart=true' }),
-    [`error dependency ${API}`, `error dependency ${DB}`],
-  ],
-  [
     'a cycle beside a crash',
     'deploy',
     [
@@ -98,14 +92,6 @@ test.each<[string, Experiment, ReturnType<typeof createShop>, string[]]>([
     [...createShop('pg-rw:5432 atStart=true'), POSTGRES],
     [`warning dependency ${API}`],
   ],
-  [
-    'a wrong host beside an operator',
-    'deploy',
-    [...createShop('bd:80 atStart=true'), POSTGRES],
-    [`error dependency ${API}`],
-  ],
-  ['a wrong port', 'rollout', createShop('db:81'), [`error dependency ${API}`]],
-  ['a database with one replica', 'drain', createShop('db:80', SLOW_SINGLE), []],
   ['a crash at the start that heals', 'drain', createShop(AT_START, SLOW_SINGLE), [`warning restarts ${API}`]],
   ['a readiness probe', 'drain', createShop('db:80 paths=*', SLOW_SINGLE), [`warning dependent-probe ${API}`]],
   ['a liveness probe', 'drain', createShop('db:80 paths=/live', SLOW_SINGLE, LIVENESS), [`error restarts ${API}`]],
@@ -115,6 +101,23 @@ test.each<[string, Experiment, ReturnType<typeof createShop>, string[]]>([
     createShop('db:80', { container: { lifecycle: undefined } }),
     [`warning dropped-requests ${DB}`],
   ],
+  ...soakRows<[string, Experiment, ReturnType<typeof createShop>, string[]]>(
+    ['a wrong host behind a probe', 'deploy', createShop('bd:80 paths=*'), [`error dependency ${API}`]],
+    [
+      'a cycle at the start',
+      'deploy',
+      createShop(AT_START, { behaviour: 'dependsOn: api:80 atStart=true' }),
+      [`error dependency ${API}`, `error dependency ${DB}`],
+    ],
+    [
+      'a wrong host beside an operator',
+      'deploy',
+      [...createShop('bd:80 atStart=true'), POSTGRES],
+      [`error dependency ${API}`],
+    ],
+    ['a wrong port', 'rollout', createShop('db:81'), [`error dependency ${API}`]],
+    ['a database with one replica', 'drain', createShop('db:80', SLOW_SINGLE), []],
+  ),
 ])('the findings for %s, in %s', (_, experiment, manifests, expected) => {
   const cluster = { nodes: 2, zones: 1 }
   // The default look-ahead would follow a crash loop until its steps are used up. This one reaches the next crash.

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { checkManifests, type Finding } from '#runtime/public-api/testing'
 import { describeFindings } from '#test/support/fixtures/manifest-check'
+import { IS_SOAK } from '#test/support/soak'
 import { isUpdating } from '#test/support/update'
 import { INCIDENTS, readIncident as read } from './cause-cases.ts'
 
@@ -15,6 +16,8 @@ test.each(INCIDENTS)('%s is found by %s', { tags: 'update' }, (name, experiment,
   expect(describeFindings(bad.findings)).toMatchSnapshot()
   if (isUpdating()) return
   expect(bad.ok).toBe(severity === 'warning')
+  // A verified patch has already shown that a repaired input lacks the finding.
+  if (verified && !IS_SOAK) return
   const good = checkManifests(read(`${name}.good`), { experiments: [experiment], verify: false })
   expect(good.findings.filter(isOfInterest)).toEqual([])
 })

@@ -28,7 +28,6 @@ test.each([
 })
 
 test.each<[string, Rollout, number, number | undefined, RegExp]>([
-  ['ingress-nginx', { className: 'nginx' }, 5, undefined, /leaves the Service/],
   [
     'an ALB',
     { className: 'alb' },
@@ -36,8 +35,11 @@ test.each<[string, Rollout, number, number | undefined, RegExp]>([
     40,
     /8s \(an assumed delay\)\. AWS advises a readiness gate.*inject: enabled on Namespace default/,
   ],
-  ["an ALB's instance targets", { className: 'alb', serviceType: 'NodePort' }, 5, undefined, /leaves the Service/],
   ['GKE', { className: 'gce' }, 120, 210, /Google advises/],
+  ...soakRows<[string, Rollout, number, number | undefined, RegExp]>(
+    ['ingress-nginx', { className: 'nginx' }, 5, undefined, /leaves the Service/],
+    ["an ALB's instance targets", { className: 'alb', serviceType: 'NodePort' }, 5, undefined, /leaves the Service/],
+  ),
 ])('the suggested pause suits %s', (_, rollout, seconds, graceSeconds, fix) => {
   const { findings } = check(rollout)
   const containers = [{ name: 'main', lifecycle: { preStop: { sleep: { seconds } } } }]

@@ -25,7 +25,10 @@ const checkUpgrade = (base: Manifest[], manifests: Manifest[], options: CheckMan
 const listNew = ({ findings }: ReturnType<typeof checkManifests>) =>
   findings.filter(({ status }) => status === 'new').map((each) => `${each.severity} ${each.cause} ${each.object}`)
 
-test.for(UPGRADE_CASES)(
+/** An earlier case, or the test of Flux's `force`, has the same finding. */
+const REPETITIONS = ['a port is renamed', "a Job's template changes"]
+
+test.for(UPGRADE_CASES.filter(([title]) => IS_SOAK || !REPETITIONS.includes(title)))(
   'the upgrade fails when %s',
   ([, finding, base, faulty, sound, options, soundWarnings = []]) => {
     const report = checkUpgrade(base, faulty, options)

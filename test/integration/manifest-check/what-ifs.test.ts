@@ -17,7 +17,7 @@ import {
   web,
   worker,
 } from '#test/support/fixtures/manifest-check'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '30s', cluster: { nodes: 1, zones: 1 } }
 const TWO_NODES = { cluster: { nodes: 2, zones: 2 } }
@@ -241,12 +241,15 @@ test.each([
   expect(check([workload, service()], 'rollout').findings).toMatchObject(findings)
 })
 
-test.each([1, 3])('with %d replicas, each failed request counts for the pod that it reached', (replicas) => {
-  const containers = [{ name: 'web', image: 'shop/web:1', ports: [{ containerPort: 80 }] }]
-  const slow = profiled(web({ replicas }, { containers }), 'readyAfter: 20s')
-  const { findings } = check([slow, service()], 'rollout')
-  const countFailed = (cause: string) =>
-    Number(findings.find((each) => each.cause === cause)?.message.match(/(\d+) of/)?.[1] ?? 0)
-  expect(countFailed('missing-readiness-probe')).toBeGreaterThanOrEqual(30)
-  expect(countFailed('dropped-requests')).toBeLessThanOrEqual(3 * replicas)
-})
+test.each(sampleRows([3, 1], 1))(
+  'with %d replicas, each failed request counts for the pod that it reached',
+  (replicas) => {
+    const containers = [{ name: 'web', image: 'shop/web:1', ports: [{ containerPort: 80 }] }]
+    const slow = profiled(web({ replicas }, { containers }), 'readyAfter: 20s')
+    const { findings } = check([slow, service()], 'rollout')
+    const countFailed = (cause: string) =>
+      Number(findings.find((each) => each.cause === cause)?.message.match(/(\d+) of/)?.[1] ?? 0)
+    expect(countFailed('missing-readiness-probe')).toBeGreaterThanOrEqual(30)
+    expect(countFailed('dropped-requests')).toBeLessThanOrEqual(3 * replicas)
+  },
+)

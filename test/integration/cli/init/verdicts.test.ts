@@ -280,7 +280,6 @@ test.each<RedRow>([
     'start',
     /ERROR .*shop/,
   ],
-  ['a misspelt selector', [createApp(), createService('web', { selector: { app: 'wbe' } })], 'start', /ERROR .*shop/],
   [
     'a misspelt backend',
     [createApp(), createService(), createIngress({ rules: [toRule('a.io', '/', toBackend('wbe'))] })],
@@ -300,6 +299,7 @@ test.each<RedRow>([
     /pod-readiness-gate-inject: enabled on Namespace shop/,
   ],
   ...soakRows<RedRow>(
+    ['a misspelt selector', [createApp(), createService('web', { selector: { app: 'wbe' } })], 'start', /ERROR .*shop/],
     ['no pause behind Traefik', behind('traefik'), 'rollout', /Sleep in a preStop hook.*seconds: 5 /],
     ['no pause behind GKE', behind('gce'), 'rollout', /Sleep in a preStop hook.*seconds: 120 /],
     [
