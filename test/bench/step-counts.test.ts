@@ -10,6 +10,7 @@ import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { checkManifests } from '#runtime/manifest-check/check-manifests'
 import { runScenario, scenario } from '#runtime/testing/scenario/scenario'
 import { SHOP_MANIFESTS } from '#test/integration/determinism/digest'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { countComputedSteps } from '#test/support/step-count'
 import { createCallChain, createDependentProbes, sendThroughChain } from './dependencies.ts'
 import { measureFaultRuns } from './fault-search.ts'
@@ -117,15 +118,39 @@ test('every row of the benchmark is counted', () => {
   expect(Object.keys(SMALL_WORKLOADS).sort()).toEqual(rows.sort())
 })
 
-test.each(Object.entries(SMALL_WORKLOADS))('%s takes the committed number of steps', async (name, work) => {
+/** Only the soak and an update count these. Another row has the same work at another size, or with one more option. */
+const REPETITIONS = [
+  'pods-5000-kubelets',
+  'pods-150000',
+  'pods-800-always',
+  'pods-1000-service',
+  'platform-60',
+  'idle-10-ha',
+  'idle-100',
+  'idle-day',
+  'cronjob-year',
+  'warm-scenarios',
+  'profile-requests-10000',
+  'program-shutdown',
+  'check-12-services',
+]
+const countsAll = IS_SOAK || Boolean(process.env['ORRERY_UPDATE_STEPS'])
+const counted = Object.entries(SMALL_WORKLOADS).filter(([name]) => countsAll || !REPETITIONS.includes(name))
+
+test.each(counted)('%s takes the committed number of steps', async (name, work) => {
   bootedClusters.clear()
   expectCommittedCount(COUNTS_FILE, name, await countComputedSteps(work), TOLERANCE)
 })
 
-test.each([
-  ['fakeNodes', 5],
-  ['nodes', 1],
-] as const)('steps per pod stay level when a cluster of %s grows sixfold', async (option, nodes) => {
+test.each(
+  sampleRows(
+    [
+      ['fakeNodes', 5],
+      ['nodes', 1],
+    ] as const,
+    1,
+  ),
+)('steps per pod stay level when a cluster of %s grows sixfold', async (option, nodes) => {
   const countPerPod = async (factor: number): Promise<number> => {
     const options: ClusterOptions = { [option]: nodes * factor }
     const cluster = createLargeCluster(options)
@@ -135,7 +160,7 @@ test.each([
   expect(await countPerPod(6)).toBeLessThan((await countPerPod(1)) * TOLERANCE)
 })
 
-test('a policy adds few steps to a rollout on many nodes', async () => {
+test.runIf(IS_SOAK)('a policy adds few steps to a rollout on many nodes', async () => {
   const plain = createLargeCluster({ nodes: 30 })
   const count = (cluster: typeof plain) => countComputedSteps(() => measureRollout(cluster, 60))
   expect(await count(withPolicy(plain.fork()))).toBeLessThan((await count(plain)) * TOLERANCE)

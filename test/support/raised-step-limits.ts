@@ -66,18 +66,6 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     reason: FAILING_SEARCH,
   },
   {
-    file: 'docs/examples/bugs/bugs.test.ts',
-    tests: /stale-restart exposes/,
-    steps: 280_000,
-    reason: 'The search tries a stale restart at every write, for the bug and for its fix.',
-  },
-  {
-    file: 'docs/examples/components/components.test.ts',
-    tests: /container-runtime: \d+ paths cover/,
-    steps: 120_000,
-    reason: MODEL_PATHS,
-  },
-  {
     file: 'docs/examples/custom-controller/controller.test.ts',
     tests: /with faults/,
     steps: 60_000,
@@ -121,7 +109,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   },
   {
     file: 'test/bench/step-counts.test.ts',
-    tests: /faults-500|check-|sixfold|on many nodes/,
+    tests: /faults-500|check-|sixfold/,
     steps: 120_000,
     reason: 'The test counts the steps of a benchmark, whose size is fixed.',
   },
@@ -315,10 +303,9 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   },
   {
     file: 'test/integration/intent/intent.test.ts',
-    tests:
-      /[Hh]ourly|three days|random losses|no pod has|minutely polls|every five minutes|only the number of replicas|nightly backup/,
-    steps: 120_000,
-    reason: "The case is a user's test as it was written, which covers hours or many seeds.",
+    tests: /random losses/,
+    steps: 70_000,
+    reason: "The case is a user's test as it was written, which covers many seeds.",
   },
   {
     file: 'test/integration/runtime/testing/engine/loops/actor-loops.test.ts',
@@ -382,7 +369,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   },
   {
     file: 'test/integration/runtime/testing/engine/look-ahead/look-ahead.test.ts',
-    tests: /the budget of steps|whose pod restarts|is n(ever|ot) skipped/,
+    tests: /the budget of steps|is n(ever|ot) skipped/,
     steps: 120_000,
     reason: "The test is about the look-ahead's budget, or about work that a look-ahead must not skip.",
   },
@@ -391,12 +378,6 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     tests: /with an unrelated always/,
     steps: 40_000,
     reason: BUSY_LOOK_AHEAD,
-  },
-  {
-    file: 'test/integration/runtime/testing/search/systematic/external-client.test.ts',
-    tests: /3 API servers/,
-    steps: 70_000,
-    reason: 'The test runs a whole search on three control planes, where Raft sends heartbeats throughout.',
   },
   {
     file: 'test/integration/runtime/testing/search/systematic/failures-and-downtime.test.ts',
@@ -508,7 +489,6 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     steps: 50_000,
     reason: 'The tests share a cluster with three control planes and every add-on, which has to become ready.',
   },
-  { file: 'test/integration/oracle/models/models.test.ts', tests: /model 20 >/, steps: 50_000, reason: MODEL_PATHS },
   {
     file: 'test/integration/oracle/oracle.test.ts',
     tests: /^case (0|11)$/,
@@ -516,22 +496,10 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     reason: 'The generated case is played for the oracle, and may run again in another front end.',
   },
   {
-    file: 'test/integration/recovery/applications.test.ts',
-    tests: /node-pools/,
-    steps: 60_000,
-    reason: 'A pool grows and shrinks under faults, and the checks at rest follow.',
-  },
-  {
     file: 'test/integration/recovery/sweep.test.ts',
     tests: /recovers if/,
     steps: 50_000,
     reason: 'The node is interrupted in the middle of an activity, and the checks of its recovery follow.',
-  },
-  {
-    file: 'test/integration/scenarios/example-scenarios.test.ts',
-    tests: /shop > passes/,
-    steps: 60_000,
-    reason: 'The whole example shop goes through a rollout and the loss of a node.',
   },
   {
     file: 'test/reference/controllers/controllers.test.ts',
@@ -547,5 +515,4 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     reason: 'The setup tries seeds and phases until a run agrees with the recording.',
   },
   { file: 'test/reference/node/node.test.ts', tests: /matches except/, steps: 540_000, reason: RECORDING_SEARCH },
-  { file: 'test/reference/verdicts/verdicts.test.ts', tests: /cron-forbid/, steps: 50_000, reason: RECORDING },
 ]

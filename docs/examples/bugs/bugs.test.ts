@@ -1,6 +1,7 @@
 /** Finds each bug of the gallery by search. The searches are narrowed to keep the test short. */
 import { exploreFaults, formatDiagnostics } from 'kube-orrery/testing'
 import { expect, test } from 'vitest'
+import { soakRows } from '#test/support/soak'
 import { movePod, runJob } from './kubernetes.ts'
 import { buggy, fixed } from './operators.ts'
 
@@ -23,7 +24,7 @@ test.each([
   ['lose-response', 'at most one password'],
   ['stale-cache', 'at most one password'],
   ['missed-event', 'unexpected PersistentVolumeClaim default/db'],
-  ['stale-restart', 'the new claim is kept'],
+  ...soakRows(['stale-restart', 'the new claim is kept']),
 ] as const)('%s exposes an operator bug, and the fix passes', (kind, message) => {
   const options = { faults: [kind], depth: 1 }
   const found = exploreFaults(buggy[kind], options)

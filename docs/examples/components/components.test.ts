@@ -2,6 +2,7 @@ import type { ModelTest } from 'kube-orrery/testing'
 import { testModel } from 'kube-orrery/vitest'
 import { describe } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import apiServer from './api-server.ts'
 import cloudControllerManager from './cloud-controller-manager.ts'
 import clusterAutoscaler from './cluster-autoscaler.ts'
@@ -27,17 +28,20 @@ testStrictly(etcd)
 testStrictly(apiServer)
 testStrictly(scheduler)
 testStrictly(deployment)
-testStrictly(statefulSet)
-testStrictly(daemonSet)
-testStrictly(job)
 testStrictly(nodeLifecycle)
-testStrictly(garbageCollector)
-testStrictly(leaderElection)
-testStrictly(cloudControllerManager)
-testStrictly(clusterAutoscaler)
 testStrictly(kubelet)
-testStrictly(containerRuntime)
 
-describe.each(['iptables', 'nftables', 'ipvs'] as const)('%s', (proxyMode) => {
+// These components have tests of their own, so their models run only every night.
+if (IS_SOAK) {
+  testStrictly(statefulSet)
+  testStrictly(daemonSet)
+  testStrictly(job)
+  testStrictly(garbageCollector)
+  testStrictly(leaderElection)
+  testStrictly(cloudControllerManager)
+  testStrictly(clusterAutoscaler)
+  testStrictly(containerRuntime)
+}
+describe.each(sampleRows(['iptables', 'nftables', 'ipvs'] as const, 1))('%s', (proxyMode) => {
   testStrictly(createProxyModel({ proxyMode }))
 })

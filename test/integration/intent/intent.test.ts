@@ -40,7 +40,7 @@ async function isAsIntended({ expected, run }: IntentCase): Promise<boolean> {
   return expected === 'warned' ? status !== 'passed' || warnings.length > 0 : status === expected
 }
 
-/** These are further examples of rules that have tests of their own, so CI runs a third of each group. */
+/** These are further examples of rules that have tests of their own, so CI runs one of each group. */
 const cases = [
   lateHarm,
   testMistakes,
@@ -48,7 +48,7 @@ const cases = [
   controllersAndModels,
   workloadsAndTimers,
   infrastructure,
-].flatMap((group) => takeTurns(group, 0, 3))
+].flatMap((group) => takeTurns(group, 0))
 
 test.each(cases.map((each) => [each.name, each] as const))('%s', async (_, each) => {
   const falsePass = KNOWN_FALSE_PASSES[each.name]

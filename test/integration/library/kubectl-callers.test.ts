@@ -10,7 +10,7 @@ import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { ClusterTimeline } from '#runtime/inspection/recording/timeline'
 import { redactCommandLine } from '#runtime/inspection/redaction/redact-command-line'
 import { createTempDirectory } from '#test/support/cli'
-import { sampleRows } from '#test/support/soak'
+import { sampleRows, soakRows } from '#test/support/soak'
 
 const directory = createTempDirectory()
 let base: Cluster
@@ -157,7 +157,9 @@ describe('rollout status of a stuck Deployment', () => {
 
   test.each<(cluster: Cluster) => unknown>([
     ({ kubectl }) => kubectl.rolloutStatus('deployment/web'),
-    ({ kubectl }) => kubectl('rollout status deploy -l app=web --timeout=0'),
+    ...soakRows<(cluster: Cluster) => unknown>(({ kubectl }) =>
+      kubectl('rollout status deploy -l app=web --timeout=0'),
+    ),
   ])('reaches the progress deadline: %s', (wait) => {
     expect(() => wait(startRollout())).toThrow('exceeded its progress deadline')
   })

@@ -7,7 +7,7 @@ import { sampleRows } from '#test/support/soak'
 
 const runs = APPLICATIONS.map((_, i) => planRecoveryRun(i + 1))
 
-test.each(sampleRows(runs, 3))('a correct application recovers: $title', ({ runner }) => {
+test.each(sampleRows(runs, 1))('a correct application recovers: $title', ({ runner }) => {
   const verdict = runner.withStrategy(runSearch)
   expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
 })

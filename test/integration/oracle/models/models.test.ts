@@ -18,17 +18,16 @@ import {
   runEngine,
 } from './compare.ts'
 import { expectSameInCli, FRONT_ENDS, writeModels } from './front-ends.ts'
-import { generateModel, LARGE_MODEL, THEME_COUNT } from './generate.ts'
+import { generateModel, LARGE_MODEL } from './generate.ts'
 import { type Judgement, RULES } from './judge.ts'
 import { PLANTED_BUGS } from './planted-bugs.ts'
 
-const SAMPLE = [0, IS_SOAK ? 39 : THEME_COUNT - 1]
-/** CI runs each theme once, and these variants: a wrong port, a crash in a short look-ahead, and a parent that returns. */
-const VARIANTS = [31, 35, 39]
+/** CI runs the models 7 to 11, which take the front ends, and a lamp, a crash, a lapse and a gate. */
+const CI_MODELS = [2, 7, 8, 9, 10, 11, 14, 17, 21]
 const selection = process.env['ORRERY_ORACLE_MODELS']
-const [first = 0, last = first] = selection?.split('-').map(Number) ?? SAMPLE
-const indexes = Array.from({ length: last - first + 1 }, (_, offset) => first + offset)
-if (selection === undefined && !IS_SOAK) indexes.push(...VARIANTS)
+const isSampled = selection === undefined && !IS_SOAK
+const [first = 0, last = first] = selection?.split('-').map(Number) ?? [0, 39]
+const indexes = isSampled ? CI_MODELS : Array.from({ length: last - first + 1 }, (_, offset) => first + offset)
 /** It has no common divisor with the number of themes, so each theme meets each front end. */
 const TURNS = 7
 const frontEnds = Object.entries(FRONT_ENDS)
@@ -38,10 +37,10 @@ const seenWarnings = new Set<string | undefined>()
 const directory = createTempDirectory()
 const results = new Map<number, EngineResult>()
 
-/** In CI, each front end has only one turn. */
+/** In CI, each front end has only one turn. The threads have none, because model-jobs.test.ts compares their jobs. */
 function hasTurn(index: number, turn: number): boolean {
   if (process.env['ORRERY_ORACLE_ALL']) return true
-  if (selection === undefined && !IS_SOAK) return index === TURNS + turn
+  if (isSampled) return index === TURNS + turn
   return index % TURNS === turn
 }
 
@@ -100,7 +99,7 @@ test.runIf(onThreads.length > 0)('models have the same verdicts on threads', { t
 })
 
 describe.runIf(selection === undefined)('the sample', () => {
-  test('reaches every rule and every warning', async () => {
+  test.runIf(IS_SOAK)('reaches every rule and every warning', async () => {
     const judgements: Judgement[] = []
     for (const index of indexes)
       for (const { path } of (await getResult(index)).paths) judgements.push(getJudgement(generateModel(index), path))
@@ -110,7 +109,7 @@ describe.runIf(selection === undefined)('the sample', () => {
     expect(judgements.flatMap(({ unseen }) => unseen)).not.toEqual([])
   })
 
-  test.each(sampleRows(PLANTED_BUGS, 2))('exposes a runner in which $name', async ({ model, plant }) => {
+  test.each(sampleRows(PLANTED_BUGS, 1))('exposes a runner in which $name', async ({ model, plant }) => {
     const modelCase = generateModel(model)
     const listMisjudged = ({ paths }: EngineResult) =>
       paths.filter(({ path, summary }) => summary.status !== getStatus(getJudgement(modelCase, path)))

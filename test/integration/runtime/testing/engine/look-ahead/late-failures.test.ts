@@ -7,6 +7,7 @@ import { matchers } from '#cli/public-api/vitest/matchers'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { type CheckManifestsOptions, checkManifests } from '#runtime/manifest-check/check-manifests'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { soakRows } from '#test/support/soak'
 import { deployed } from '../fixtures.ts'
 
 const HOUR = 3_600_000
@@ -47,10 +48,14 @@ describe('orrery run', () => {
 
   test.each([
     ['a crash', CRASHING, /container db of Pod db exited with 1/],
-    ['a crash without a restart', pod('exitAfter: 120m; exitCode: 1', {}, { restartPolicy: 'Never' }), /exited with 1/],
     ['an eviction', FILLING, /Pod db was evicted/],
     ['a preemption', PREEMPTING, /Pod db was evicted.*preempt/],
     ['a Job that fails', cronJob('exit 1'), /Job report-\d+ failed \(BackoffLimitExceeded\)/],
+    ...soakRows<readonly [string, string, RegExp]>([
+      'a crash without a restart',
+      pod('exitAfter: 120m; exitCode: 1', {}, { restartPolicy: 'Never' }),
+      /exited with 1/,
+    ]),
   ] as const)('fails at %s, and moves on to it', async (_, manifest, message) => {
     const { failures, virtualMs, workloads } = await run(manifest)
     expect(failures).toMatchObject([{ details: [expect.stringContaining('This came after the wait')] }])
@@ -61,12 +66,16 @@ describe('orrery run', () => {
 
   test.each([
     ['a Job that succeeds', cronJob('true'), []],
-    ['a stand-in', pod('', script('sleep 3600')), [{ property: 'late exit' }]],
     [
       'a sidecar that is a stand-in',
       pod('', {}, { initContainers: [{ name: 'side', restartPolicy: 'Always', ...script('sleep 3600') }] }),
       [{ property: 'late exit' }],
     ],
+    ...soakRows<readonly [string, string, readonly object[]]>([
+      'a stand-in',
+      pod('', script('sleep 3600')),
+      [{ property: 'late exit' }],
+    ]),
   ] as const)('passes %s, and keeps its time', async (_, manifest, expected) => {
     const { status, warnings, virtualMs } = await run(manifest)
     expect([status, warnings, virtualMs < 100_000]).toMatchObject(['passed', expected, true])
@@ -94,10 +103,12 @@ describe('the deploy experiment', () => {
 
   test.each([
     ['crash', 'Pod/default/db', CRASHING],
-    ['evicted', 'Pod/default/db', FILLING],
     ['liveness-probe', 'Pod/default/db', pod('failsAfter: 2h', { livenessProbe: { httpGet: { port: 80 } } })],
     ['crash', 'CronJob/default/report', cronJob('sleep 7200; exit 1')],
-    ['crash', 'Job/default/late', job('sleep 7200; exit 1')],
+    ...soakRows<[string, string, string]>(
+      ['evicted', 'Pod/default/db', FILLING],
+      ['crash', 'Job/default/late', job('sleep 7200; exit 1')],
+    ),
   ])('finds a late %s of %s', (cause, object, manifest) => {
     const { status, findings } = check(manifest)
     expect([status, findings]).toMatchObject(['failed', [{ cause, object }]])

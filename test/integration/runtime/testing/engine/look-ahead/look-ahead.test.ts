@@ -15,7 +15,7 @@ import {
   type ScenarioResult,
   scenario,
 } from '#runtime/testing/scenario/scenario'
-import { sampleRows } from '#test/support/soak'
+import { sampleRows, soakRows } from '#test/support/soak'
 import { withFullMessage } from '#test/support/warning-text'
 import { getSeconds, runBody, webDeployment } from '../fixtures.ts'
 
@@ -46,7 +46,7 @@ describe('a node that loses power at the end of the script', () => {
     faults.powerOff('node-1')
   }
 
-  test.each([{}, { stableFor: 0 }])('fails an always at the eviction, with %j', (options) => {
+  test.each(sampleRows([{}, { stableFor: 0 }], 1))('fails an always at the eviction, with %j', (options) => {
     const [failure] = runOn({ nodes: 2 }, losingTheNode, options).failures
     expect(failure?.atMs).toBeGreaterThan(6 * MINUTE)
     expect(failure?.details[0]).toMatch(
@@ -189,8 +189,11 @@ describe('a timer that repeats', () => {
 
   test.each([
     ['whose back-off has stopped growing', jobSpec('exit 1', 'backoffLimit: 9,')],
-    ['whose pod restarts', jobSpec('exit 1', 'backoffLimit: 12,').replace('Never', 'OnFailure')],
     ['whose script sleeps in a loop', jobSpec('for i in $(seq 20); do sleep 60; done; exit 1', 'backoffLimit: 0,')],
+    ...soakRows<[string, string]>([
+      'whose pod restarts',
+      jobSpec('exit 1', 'backoffLimit: 12,').replace('Never', 'OnFailure'),
+    ]),
   ])('does not hide the failure of a Job %s', (_, spec) => {
     const { failures } = runBody(({ apply, always }) => {
       apply(`{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: ${spec}}`)

@@ -15,6 +15,7 @@ import { runSearch } from '#runtime/testing/search/search'
 import { createWriteFaultStrategy, type ExploreFaultsOptions } from '#runtime/testing/search/systematic/explore-faults'
 import { createClusterUnderTest, createScenarioUnderTest } from '#runtime/testing/search/systematic/system-under-test'
 import { type SystematicFaultKind, WriteObserver } from '#runtime/testing/search/systematic/writes'
+import { sampleRows } from '#test/support/soak'
 
 const user = { name: 'op', groups: ['system:masters', 'system:authenticated'] }
 const BASE = { type: 'api.request', user, userAgent: '', namespace: 'default' } as const
@@ -90,7 +91,7 @@ function search(booted: Cluster, kind: SystematicFaultKind) {
   return { coverage: verdict.coverage, faults, logs: logs.slice(3).map((log) => log.slice(2).join(', ')) }
 }
 
-describe.each([1, 3])('an external client of %i API servers', (controlPlanes) => {
+describe.each(sampleRows([1, 3], 1))('an external client of %i API servers', (controlPlanes) => {
   const booted = createCluster({ seed: 1, nodes: 0, controlPlanes })
 
   test('is killed after each write has been applied, and gets no response', () => {

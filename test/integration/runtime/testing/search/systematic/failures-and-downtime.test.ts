@@ -10,7 +10,7 @@ import { createSystematicStrategy, createWriteFaultStrategy } from '#runtime/tes
 import { listFaults } from '#runtime/testing/search/systematic/fault-points'
 import { createScenarioUnderTest } from '#runtime/testing/search/systematic/system-under-test'
 import { WriteObserver } from '#runtime/testing/search/systematic/writes'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { withAdvice } from '#test/support/warning-text'
 
 type Reconcile = Parameters<typeof defineController>[0]['reconcile']
@@ -235,10 +235,13 @@ describe('the run without faults', () => {
   }
   const REJECTION = { property: 'no write is rejected without faults', object: 'ConfigMap/default/a' }
 
-  test.each([422, 400, 403])('is inconclusive if a last attempt got %i, unless that is accepted', (code) => {
-    expect(searchRejection(code, 1).inconclusive).toMatchObject([REJECTION])
-    expect(searchRejection(code, 1, accept(REJECTION.property, REJECTION.object)).status).toBe('passed')
-  })
+  test.each(sampleRows([422, 400, 403], 1))(
+    'is inconclusive if a last attempt got %i, unless that is accepted',
+    (code) => {
+      expect(searchRejection(code, 1).inconclusive).toMatchObject([REJECTION])
+      expect(searchRejection(code, 1, accept(REJECTION.property, REJECTION.object)).status).toBe('passed')
+    },
+  )
 
   test('passes if a later attempt succeeds', () => {
     expect(searchRejection(422, 2).status).toBe('passed')

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { ApiError, type CustomObject, defineController, scenario } from '#runtime/public-api/index'
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics } from '#runtime/public-api/testing'
 import type { Scenario } from '#runtime/testing/scenario/scenario'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 
 type Pool = CustomObject<{ size: number }, { seen: number }>
 const POOL = { group: 'example.com', kind: 'Pool' }
@@ -152,7 +152,7 @@ describe('the race between the garbage collector and an adoption (kubernetes#114
     })
   const collector = { controllers: ['garbage-collector'] }
 
-  test.each([200, 5_000])('is found by holding the deletion, with a gap of %i ms', (gapMs) => {
+  test.each(sampleRows([200, 5_000], 1))('is found by holding the deletion, with a gap of %i ms', (gapMs) => {
     expect(search(adoption(gapMs), ['hold-request'], collector).failures).toMatchObject([
       { property: 'it survives', faults: [{ kind: 'hold-request', verb: 'delete', name: 'child' }] },
     ])
