@@ -67,7 +67,9 @@ test('rejects invalid requests and lists the valid values', async () => {
   await expect(sendControlRequest('fault', { fault: 'slow-disk', args: ['cp-1'] })).rejects.toThrow(
     'slow-disk: latency: is required',
   )
-  await expect(sendControlRequest('fault', { fault: 'slow-disk', args: ['cp-1', 'long'] })).rejects.toThrow('long')
+  await expect(sendControlRequest('fault', { fault: 'slow-disk', args: ['cp-1', 'long'] })).rejects.toThrow(
+    'slow-disk: latency: expected a duration such as 90s, 2m or 500ms, but got a string',
+  )
   await expect(sendControlRequest('fault', { fault: 'explode', args: [] })).rejects.toThrow(
     'choose from crash, restart',
   )
