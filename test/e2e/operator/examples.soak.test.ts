@@ -1,8 +1,7 @@
 /**
- * Searches the example operators with the installed executable, and with no hint about their bugs. CI looks for one bug
- * of the Node.js operator, with its kind of fault; search.test.ts and the integration tests of external clients cover
- * the other kinds. The soak looks for every bug of both, and searches each fixed version `ORRERY_OPERATOR_SEARCHES`
- * times.
+ * Searches the example operators with the installed executable, and with no hint about their bugs. It looks for every
+ * bug of both, and searches each fixed version `ORRERY_OPERATOR_SEARCHES` times. In CI, search.test.ts and the
+ * integration tests of external clients cover the kinds of fault.
  */
 
 import { execFile } from 'node:child_process'
@@ -17,12 +16,10 @@ import { findOnPath } from '#test/support/find-on-path'
 import { buildGoOperator, GO_OPERATOR_SOURCE } from '#test/support/go-operator'
 import { type InstalledPackage, installPackage } from '#test/support/installed-package'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
 
 const SEARCHES = Array.from({ length: Number(process.env['ORRERY_OPERATOR_SEARCHES'] ?? 1) }, (_, i) => i + 1)
 /** Vitest runs five searches at once, so the longest comes first. */
 const BUGS = ['stale-restart', 'crash', 'lose-response', 'conflict', 'stale-cache', 'missed-event']
-const BUG_IN_CI = 'missed-event'
 const NODE_OPERATOR_SOURCE = 'docs/examples/backup-operator'
 /** The limits only end a search that hangs, and leave room for a busy machine. */
 const TIMEOUT_MS = 3_600_000
@@ -65,7 +62,7 @@ const OPERATORS = [
 ]
 
 // A search mostly waits for its operator, so several run at once.
-describe.concurrent.each(sampleRows(OPERATORS, 1))(
+describe.concurrent.each(OPERATORS)(
   'the $tool operator',
   { timeout: TIMEOUT_MS },
   ({ tool, isInstalled, build, source, files, bugs, fixedFlag }) => {
@@ -76,12 +73,8 @@ describe.concurrent.each(sampleRows(OPERATORS, 1))(
     }, TIMEOUT_MS)
     beforeEach((context) => skipUnlessInstalled(context, tool, isInstalled))
 
-    async function search(
-      flag: string,
-      signal: AbortSignal,
-      ...options: readonly string[]
-    ): Promise<SearchVerdict<FaultCoverage>> {
-      const args = ['test', ...files, `--operator=${command} ${flag}`, '--workers=1', '--json', ...LIMITS, ...options]
+    async function search(flag: string, signal: AbortSignal): Promise<SearchVerdict<FaultCoverage>> {
+      const args = ['test', ...files, `--operator=${command} ${flag}`, '--workers=1', '--json', ...LIMITS]
       // Each run starts the operator again, and Node.js would compile its bundle each time.
       const env = { ...process.env, NODE_COMPILE_CACHE: join(installed.project, 'node_modules/.cache') }
       const output = await new Promise<string>((resolve, reject) => {
@@ -98,8 +91,8 @@ describe.concurrent.each(sampleRows(OPERATORS, 1))(
       return JSON.parse(output)[0]
     }
 
-    test.for(IS_SOAK ? bugs : [BUG_IN_CI])('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
-      const verdict = await search(`--bug ${bug}`, signal, ...(IS_SOAK ? [] : ['--faults', bug]))
+    test.for(bugs)('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
+      const verdict = await search(`--bug ${bug}`, signal)
       const kinds = verdict.failures.flatMap(({ exposedBy = [] }) => exposedBy)
       expect(kinds, formatDiagnostics(verdict)).toContain(bug)
       const { failures, coverage } = verdict
@@ -109,7 +102,7 @@ describe.concurrent.each(sampleRows(OPERATORS, 1))(
       console.info(summary)
     })
 
-    test.runIf(IS_SOAK).for(SEARCHES)('passes search %i when it is fixed', async (_, { expect, signal }) => {
+    test.for(SEARCHES)('passes search %i when it is fixed', async (_, { expect, signal }) => {
       const verdict = await search(fixedFlag, signal)
       expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
     })
