@@ -26,7 +26,7 @@ export interface Case {
   readonly terminal?: true
   /** The case cannot run in the test's process, for example because it needs threads, signals or the process's exit. */
   readonly needsProcess?: true
-  /** Leaves the case to the soak. Another case must test the same feature. */
+  /** Leaves the case to the soak. Another test must cover the same feature. */
   readonly soak?: boolean
   /** Default 0. */
   readonly exitCode?: number

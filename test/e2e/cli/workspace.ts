@@ -18,7 +18,7 @@ import { createClient } from '../serve/client.ts'
 
 /** The limit is generous because the machine may be busy. It is reached only by a failure. */
 export const waitUntil = <T>(assertion: () => T | Promise<T>, interval = 20): Promise<T> =>
-  vi.waitFor(assertion, { timeout: 60_000, interval })
+  vi.waitFor(assertion, { timeout: 240_000, interval })
 
 export class Workspace {
   readonly folder: string

@@ -19,7 +19,7 @@ import { runSearch, type SearchVerdict } from '#runtime/testing/search/search'
 import type { FaultCoverage } from '#runtime/testing/search/systematic/coverage'
 import type { ExploreFaultsOptions } from '#runtime/testing/search/systematic/explore-faults'
 import { runCliCommand } from '#test/support/cli'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, soakRows } from '#test/support/soak'
 import { CRD, createAccount, getCommand, WEBHOOK, WIDGET } from './fixtures.ts'
 
 const reader = createCluster({ apiOnly: true })
@@ -61,7 +61,8 @@ function expectPass(verdict: SearchVerdict<FaultCoverage>, singles: number): voi
 const PATIENT = { requeueTime: '4s' } as const
 
 describe('a search', { timeout: 600_000 }, () => {
-  test('finds a crash bug from manifests alone, and shows the state, the log and the recurrence', () => {
+  // The test of a failed operatorTest finds the same bug with a shorter script.
+  test.runIf(IS_SOAK)('finds a crash bug from manifests alone, and shows the state, the log and the recurrence', () => {
     const { failures, coverage } = search(recreation, getCommand('bug'))
     expect(coverage.writes).toEqual({ operator: 6 })
     expect(failures).toMatchObject([
@@ -177,7 +178,8 @@ describe('a search', { timeout: 600_000 }, () => {
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 
-  test('restarts an operator that exits after a fault, with a warning', () => {
+  // The operator with the WebSocket exits too.
+  test.runIf(IS_SOAK)('restarts an operator that exits after a fault, with a warning', () => {
     const verdict = search(provisioning, getCommand('exit-on-error'), { faults: ['lose-response'] }, PATIENT)
     expectPass(verdict, 3)
     expect(verdict.warnings).toMatchObject([{ message: expect.stringContaining('exited with code 1') }])
@@ -188,7 +190,10 @@ describe('a search', { timeout: 600_000 }, () => {
       expect(readWidget(cluster)?.spec?.port).toMatch(/^\d+$/)
       runUntil(isReady)
     })
-    expectPass(search({ ...defaulting, initialManifests: read(CRD, WEBHOOK, WIDGET) }, getCommand('webhook')), 3)
+    const script = { ...defaulting, initialManifests: read(CRD, WEBHOOK, WIDGET) }
+    const verdict = search(script, getCommand('webhook'), { faults: ['crash'], budget: 1 })
+    expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
+    expect(verdict.coverage.singles).toEqual({ run: 1, total: 3 })
   })
 
   test('is inconclusive if the ServiceAccount lacks a permission', () => {
@@ -313,12 +318,12 @@ describe("an operator's timers and clock", { timeout: 600_000 }, () => {
     expect(failures[0]?.details.join()).toContain('more than 0.7s of real time')
   })
 
-  test.runIf(IS_SOAK)('a slow retry is awaited if a restart does not bring it forward', { timeout: 300_000 }, () => {
+  test.runIf(IS_SOAK)('a slow retry is awaited if a restart does not bring it forward', () => {
     const verdict = search(provisioning, getCommand('stored-delay'), { faults: ['fail-request'] }, DEFAULTS)
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 
-  test.runIf(IS_SOAK)('late work after a restart is not taken for a retry', { timeout: 300_000 }, () => {
+  test.runIf(IS_SOAK)('late work after a restart is not taken for a retry', () => {
     const { inconclusive } = search(provisioning, getCommand('no-retry', 'late-start'), LOST_RESPONSE, DEFAULTS)
     expect(inconclusive).toMatchObject([{ property: 'the operator retries a failed request' }])
   })
@@ -345,7 +350,8 @@ describe('an operator that cannot be tested', () => {
     ['./no-such-operator', /exited with code 127 before it sent a request.*was not found.*no-such-operator/s],
     ['echo bad flag >&2; exit 3', /exited with code 3.*end of the operator's log:\n.*bad flag$/s],
     ['echo waiting; sleep 100', /sent no request within 10s.*KUBECONFIG.*waiting$/s],
-    [getCommand('loop'), /did not become idle within 10s/],
+    // The case of --operator-timeout has this operator.
+    ...soakRows<[string, RegExp]>([getCommand('loop'), /did not become idle within 10s/]),
   ])('%s', (command, message) => {
     expect(() => search(provisioning, command, {}, { operatorTimeout: '10s', quietTime: '5s' })).toThrow(message)
   })

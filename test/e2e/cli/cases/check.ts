@@ -56,7 +56,9 @@ const RECREATED = { 'web.yaml': toYaml(createDeployment({ replicas: 2, strategy:
 
 const MANIFESTS: readonly Case[] = [
   {
+    // test/integration has the tests of --fix and --base-ref.
     command: `${CHECK_WEB} --nodes=1 --experiment=rollout --fail-on=never`,
+    soak: true,
     files: RECREATED,
     flags: { '--fix': ({ workspace }) => expect(workspace.read('web.yaml')).toContain('RollingUpdate') },
   },
@@ -76,6 +78,7 @@ const MANIFESTS: readonly Case[] = [
   },
   {
     command: `${CHECK_WEB} --nodes=1 --experiment=deploy --timeout=30s --json`,
+    soak: true,
     files: STUCK,
     prepare: commitFiles,
     flags: { '--base-ref=HEAD': ({ json }) => expect(json.findings).toMatchObject([{ status: 'existing' }]) },
@@ -247,8 +250,9 @@ const SCENARIOS: readonly Case[] = [
     flags: { '--verbose': prints('example.com/app') },
   },
   {
-    // test/e2e/real-cluster has the runs that get to a cluster.
+    // test/e2e/real-cluster has the tests of this flag.
     command: 'test example.ts',
+    soak: true,
     needsProcess: true,
     files: createLoggingScenario(''),
     exitCode: 2,
@@ -345,6 +349,7 @@ const QUEUE: readonly Case[] = [
   },
   {
     command: 'tools worker',
+    soak: true,
     needs: ['redis-server'],
     files: BLOCKING,
     async prepare(workspace) {

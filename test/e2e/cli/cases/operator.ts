@@ -1,6 +1,7 @@
 /** `orrery test --operator`, and the commands that work with its results. */
 import { expect } from 'vitest'
 import { findFreePort } from '#test/support/real-etcd'
+import { IS_SOAK } from '#test/support/soak'
 import { CRD, createAccount, getCommand, isAlive, WEBHOOK, WIDGET } from '../../operator/fixtures.ts'
 import type { Case } from '../case.ts'
 import { prints, toYaml } from '../fixtures.ts'
@@ -78,7 +79,8 @@ const SEARCHES: readonly Case[] = [
       const replay = `replay ${recording} provisioning.ts`
       expect((await workspace.runInProcess(replay, 2)).output).toContain('the test needs its operator')
       expect(listPids(workspace)).toHaveLength(length)
-      await workspace.run(`${replay} --operator=$OPERATOR`, 1)
+      // operator/search.test.ts replays with an operator.
+      if (IS_SOAK) await workspace.run(`${replay} --operator=$OPERATOR`, 1)
     },
   },
   {
@@ -154,7 +156,7 @@ const SEARCHES: readonly Case[] = [
       async '--operator=$OPERATOR'({ workspace }) {
         const other = await workspace.run(`${TEST_SCENARIO} --queue=$REDIS --operator=other`, 2)
         expect(other.output).toContain('runs only the operator on its own command line')
-        await workspace.run(`${TEST_SCENARIO} --budget=1 --queue=$REDIS --operator=$OPERATOR`)
+        if (IS_SOAK) await workspace.run(`${TEST_SCENARIO} --budget=1 --queue=$REDIS --operator=$OPERATOR`)
       },
     },
   },
