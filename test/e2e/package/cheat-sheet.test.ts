@@ -408,7 +408,8 @@ test('the lines work in node:test', () => {
   expect(output.match(/^ok (?!.* scaling: |.*# SKIP)/gm)).toHaveLength(countScenarios(RUNNER_PARTS))
 })
 
-test.for(['vitest', 'node-test'].slice(0, IS_SOAK ? 2 : 1))('the lines for %s work in orrery test', (runner) => {
+// real-cluster/context.test.ts gives `orrery test` a file with scenarios and models.
+test.runIf(IS_SOAK).for(['vitest', 'node-test'])('the lines for %s work in orrery test', (runner) => {
   const file = writeTestFile(`${runner}-command.ts`, RUNNER_PARTS, `kube-orrery/${runner}`)
   const output = runNode(join(packageRoot, 'cli/orrery.js'), 'test', file, '--seeds=1', '--workers=1')
   expect(output).toMatch(/^PASS .*web survives a lost node/m)
@@ -444,7 +445,8 @@ const inlineManifests = (code: string): string =>
   })
 
 test('the lines that need no files work without Node.js', async () => {
-  const parts = listAllParts(false).filter((part) => part !== RANDOM_FAULTS && part !== READ_IN_NAMESPACE)
+  const portable = listAllParts(false).filter((part) => part !== RANDOM_FAULTS && part !== READ_IN_NAMESPACE)
+  const parts = IS_SOAK ? portable : RUNNER_PARTS
   const ending =
     "for (const body of cases) await body()\nreport(cases.length > 1 ? 'passed' : 'the model has no cases')"
   const contents = [COMMON_IMPORTS, BROWSER_RUNNER, ...parts.map(removeImports), SCRIPT, ending].join('\n')

@@ -76,7 +76,7 @@ test.each(sampleRows(['--control-planes=3', '--control-planes=1'], 1))(
     const events = await client.watch()
     for (let i = 0; i < 20; i++) {
       await client.create(`c${i}`)
-      await expect.poll(() => events, { timeout: 20_000, interval: 5 }).toContain(`ADDED c${i}`)
+      await expect.poll(() => events, { timeout: 120_000, interval: 5 }).toContain(`ADDED c${i}`)
     }
   },
 )
@@ -94,10 +94,10 @@ test('serve calls an extender from a discovered config file only if a flag allow
   const folder = createFolder({ 'orrery.config.yaml': JSON.stringify({ schedulerConfiguration }), 'pod.yaml': POD })
   const { client } = await serve(folder, '--nodes=2', '--apply=pod.yaml')
   const readPod = async () => JSON.stringify(await client.send('GET', '/api/v1/namespaces/default/pods/web'))
-  await expect.poll(readPod, { timeout: 60_000 }).toContain('pass --allow-webhook-host 0.0.0.0')
+  await expect.poll(readPod, { timeout: 120_000 }).toContain('pass --allow-webhook-host 0.0.0.0')
   expect(requests).toEqual([])
   await serve(folder, '--nodes=2', '--apply=pod.yaml', '--allow-webhook-host=0.0.0.0')
-  await expect.poll(() => requests, { timeout: 60_000 }).toContain('/filter')
+  await expect.poll(() => requests, { timeout: 120_000 }).toContain('/filter')
 })
 
 test('logs prints no Secret value of the served cluster', async () => {

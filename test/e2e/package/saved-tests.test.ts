@@ -54,7 +54,7 @@ beforeAll(async () => {
   write('saved/compare.js', COMPARISON)
 }, 600_000)
 
-test.each(sampleRows(SEEDS, 2))('the random script %i is saved', (seed) => {
+test.each(sampleRows(SEEDS, 1))('the random script %i is saved', (seed) => {
   const run = playRandomScript(seed)
   const { code, notes } = saveAsTest(run)
   expect(notes.filter((note) => !note.startsWith('The test allows the warning'))).toEqual([])

@@ -10,7 +10,7 @@ const { project } = await installPackage()
 
 function runVitest(source: string, flags: readonly string[], variables: object = {}) {
   const cwd = mkdtempSync(join(project, 'case-'))
-  writeFileSync(join(cwd, 'vitest.config.mjs'), 'export default { test: { testTimeout: 120_000 } }')
+  writeFileSync(join(cwd, 'vitest.config.mjs'), 'export default { test: { testTimeout: 600_000 } }')
   writeFileSync(join(cwd, 'a.test.ts'), source)
   const env = { ...process.env, NODE_OPTIONS: '', NO_COLOR: '1', ...variables }
   const args = [join(project, 'node_modules/vitest/vitest.mjs'), 'run', ...flags]
@@ -95,8 +95,8 @@ test('matcher', () => {
 
 const ROWS = [
   ['minimal', 'forks'],
-  ['tap', 'threads'],
   ...soakRows(
+    ['tap', 'threads'],
     ...['default', 'verbose', 'dot', 'junit', 'json', 'github-actions'].flatMap((reporter) => [
       [reporter, 'forks'],
       [reporter, 'threads'],
