@@ -19,11 +19,11 @@ import type { Release } from '#runtime/cluster/helm/storage'
 import { createTempDirectory } from '#test/support/cli'
 import { useHelm } from '#test/support/helm'
 import { KubectlSession } from '#test/support/kubectl/session'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows, soakRows, takeTurns } from '#test/support/soak'
 import { FIXED_SEQUENCES, generateSequence, PIPELINE_SEQUENCE, REPEATED_OBJECT_SEQUENCE } from './sequences.ts'
 
 const ALL_SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
-const SEEDS = process.env['ORRERY_HELM_SEEDS']?.split(',').map(Number) ?? sampleRows(ALL_SEEDS, 1)
+const CHOSEN_SEEDS = process.env['ORRERY_HELM_SEEDS']?.split(',').map(Number)
 const directory = createTempDirectory()
 const OPTIONS = { nodes: 1 }
 /** Lets pods and Jobs end, so that the next command finds the same state although the real Helm was slower. */
@@ -167,55 +167,42 @@ test('the order of hooks outlasts the compaction of etcd', (context) => {
   ])
 })
 
+const INVALID_FIRST_UPGRADE = 'helm upgrade -i app test/e2e/helm/oracle-chart --no-hooks --set name=Invalid_Name'
+const SEQUENCES_FOR_BOTH = Object.entries({
+  'the flags of a pipeline': PIPELINE_SEQUENCE,
+  'a repeated object': REPEATED_OBJECT_SEQUENCE,
+  'a failed first upgrade --install': [INVALID_FIRST_UPGRADE, INVALID_FIRST_UPGRADE],
+})
+
+// In CI, the two versions share the sequences.
 describe.for([3, 4] as const)('Helm %i', (major) => {
-  test.for(SEEDS)('agrees with the real one on sequence %i', { timeout: 600_000 }, async (seed, context) => {
+  const seeds = CHOSEN_SEEDS ?? sampleRows(ALL_SEEDS, major === 3 ? 1 : 0)
+  test.for(seeds)('agrees with the real one on sequence %i', async (seed, context) => {
     useHelm(context, major)
     await expectAgreement(generateSequence(seed, major))
   })
 
-  test('agrees with the real one on the flags of a pipeline', { timeout: 600_000 }, async (context) => {
-    useHelm(context, major)
-    await expectAgreement(PIPELINE_SEQUENCE)
-  })
-
-  test('agrees with the real one on a failed first upgrade --install', { timeout: 600_000 }, async (context) => {
-    useHelm(context, major)
-    const line = 'helm upgrade -i app test/e2e/helm/oracle-chart --no-hooks --set name=Invalid_Name'
-    await expectAgreement([line, line])
-  })
-
-  test('agrees with the real one on a repeated object', { timeout: 600_000 }, async (context) => {
-    useHelm(context, major)
-    await expectAgreement(REPEATED_OBJECT_SEQUENCE)
-  })
-
-  const isSampled = IS_SOAK || major === 4
-  test.runIf(isSampled)(
-    'agrees with the real one on a chart in the config file',
-    { timeout: 600_000 },
-    async (context) => {
-      useHelm(context, major)
-      const chart = resolvePath('test/e2e/helm/oracle-chart')
-      const set = ['testPods=echo', 'mark=a']
-      const folder = mkdtempSync(join(directory, 'project-'))
-      writeFileSync(join(folder, 'orrery.config.yaml'), JSON.stringify({ manifests: [chart], release: 'app', set }))
-      const { manifests } = await loadConfig(folder)
-      const lines = [
-        `helm install app ${chart} --set ${set.join()}`,
-        'helm test app --logs',
-        'kubectl scale deployment/web --replicas=3',
-        `helm upgrade app ${chart} --reuse-values --set name=second,service=false`,
-        'helm rollback app 1',
-        'helm uninstall app',
-      ]
-      await expectAgreement(lines, manifests)
-    },
-  )
-
-  // These vary the chart, so CI takes the first only with the newer Helm.
-  const fixed = isSampled ? sampleRows(Object.entries(FIXED_SEQUENCES), 1) : []
-  test.for(fixed)('agrees with the real one on %s', { timeout: 600_000 }, async ([, lines], context) => {
+  const fixed = [...takeTurns(SEQUENCES_FOR_BOTH, major, 2), ...soakRows(...Object.entries(FIXED_SEQUENCES))]
+  test.for(fixed)('agrees with the real one on %s', async ([, lines], context) => {
     useHelm(context, major)
     await expectAgreement(lines)
+  })
+
+  test.runIf(IS_SOAK || major === 4)('agrees with the real one on a chart in the config file', async (context) => {
+    useHelm(context, major)
+    const chart = resolvePath('test/e2e/helm/oracle-chart')
+    const set = ['testPods=echo', 'mark=a']
+    const folder = mkdtempSync(join(directory, 'project-'))
+    writeFileSync(join(folder, 'orrery.config.yaml'), JSON.stringify({ manifests: [chart], release: 'app', set }))
+    const { manifests } = await loadConfig(folder)
+    const lines = [
+      `helm install app ${chart} --set ${set.join()}`,
+      'helm test app --logs',
+      'kubectl scale deployment/web --replicas=3',
+      `helm upgrade app ${chart} --reuse-values --set name=second,service=false`,
+      'helm rollback app 1',
+      'helm uninstall app',
+    ]
+    await expectAgreement(lines, manifests)
   })
 })

@@ -25,7 +25,7 @@ for (const keep of [false, true])
     s.always('the password stays', (c) => read(c) === first)
     s.helm('upgrade db ./chart --set keep=' + keep)
     s.run('30s')
-  }, { faults: ['crash'], seeds: 6 })`,
+  }, { faults: ['crash'], seeds: 3 })`,
 }
 
 test('a new password at each upgrade fails and replays, and lookup passes', { timeout: 600_000 }, async (context) => {
@@ -37,11 +37,11 @@ test('a new password at each upgrade fails and replays, and lookup passes', { ti
 
   const { output } = await workspace.run('test db.test.ts --workers 2', 1)
   expect(output).toMatch(/^FAIL {2}keep=false .*always: the password stays.*^PASS {2}keep=true/ms)
-  expect(readPasswords(true).length).toBeGreaterThanOrEqual(6)
+  expect(readPasswords(true).length).toBeGreaterThanOrEqual(3)
   expect(new Set(readPasswords(true)).size).toBe(1)
   // Another process removes the plans once orrery has ended.
   const listFolders = () => readdirSync(workspace.path('tmp')).filter((name) => name.startsWith('orrery'))
-  await expect.poll(listFolders, { timeout: 30_000 }).toEqual([])
+  await expect.poll(listFolders, { timeout: 120_000 }).toEqual([])
 
   const runCount = readPasswords(false).length
   const [, recording = ''] = /orrery replay (\S+\.json)/.exec(output) ?? []

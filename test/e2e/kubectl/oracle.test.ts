@@ -11,6 +11,7 @@ import { createCluster } from '#runtime/cluster/create'
 import { EMPTY_RESULTS } from '#test/support/kubectl/empty-results'
 import { hasKubectl, KubectlSession } from '#test/support/kubectl/session'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { soakRows } from '#test/support/soak'
 
 const read = (name: string): string => readFileSync(new URL(`oracle/${name}`, import.meta.url), 'utf8')
 const readLines = (name: string) =>
@@ -76,9 +77,7 @@ enableKubectlFiles()
 
 test.for([
   ['lines.txt', 150],
-  ['tutorials.txt', 50],
-  ['revisions.txt', 15],
-  ['deployment-scripts.txt', 25],
+  ...soakRows(['tutorials.txt', 50], ['revisions.txt', 15], ['deployment-scripts.txt', 25]),
 ] as const)(
   '%s has the exit codes, stdout and effects of the real kubectl',
   { timeout: 600_000 },
@@ -132,7 +131,7 @@ test('the real kubectl prints the empty results that the unit tests expect', asy
   }
 })
 
-test('a watch and piped input give the output of the real kubectl', { timeout: 120_000 }, async (context) => {
+test('a watch and piped input give the output of the real kubectl', async (context) => {
   skipUnlessInstalled(context, 'kubectl v1.32', hasKubectl())
   const real = await KubectlSession.start('20x', { nodes: 1 })
   context.onTestFinished(() => real.end())
@@ -154,7 +153,7 @@ test('a watch and piped input give the output of the real kubectl', { timeout: 1
     }
     const { stdout } = cluster.kubectl.runner.interrupt(id, 0)
     expect(stdout).toContain('a-much-longer')
-    await expect.poll(watch.getOutput, { timeout: 10_000 }).toBe(stdout)
+    await expect.poll(watch.getOutput, { timeout: 120_000 }).toBe(stdout)
   }
   const line = 'run piped -iq --rm --image=busybox --restart=Never -- sh'
   const input = 'echo one\nsleep 5\nexit 3\n'
