@@ -60,7 +60,7 @@ test('Ctrl-C ends a command that is computed, and says that the waiting ones wer
   const [terminal, notices] = [getRegion(page, 'Terminal'), getRegion(page, 'Notices')]
   await enterCommand(page, 'wait --for=delete node/node-1 --timeout=20s')
   await typeAhead(page, 'create configmap never')
-  await page.getByRole('button', { name: 'Ctrl-C' }).click({ timeout: 5_000 })
+  await page.getByRole('button', { name: 'Ctrl-C' }).click()
   await page.evaluate('release()')
   await expectText(terminal).toMatch(/\^C.*create configmap never.*not run/s)
   await expectText(notices).toContain('has cut')
@@ -77,7 +77,7 @@ test('a fault can be injected into a lesson', async (context) => {
   const page = await openPage(context, `${url}#lesson=One+pod&view=map`)
   await page.locator('.lesson.started').waitFor()
   await getRegion(page, 'Map').getByText('node-1', { exact: true }).first().click()
-  await page.getByRole('button', { name: 'Fault', exact: true }).click({ timeout: 5_000 })
+  await page.getByRole('button', { name: 'Fault', exact: true }).click()
   await click(page, 'partition')
   await expectText(getRegion(page, 'Notices')).toContain('This is your version of the lesson.')
   await expectText(getRegion(page, 'Open faults')).toContain('node-1')

@@ -80,10 +80,11 @@ test('the explanation has the room below the chart, and one click shows the rest
 })
 
 const SMALL_LAPTOP = { width: 1_280, height: 720 }
+const VIEWPORTS = [...soakRows({ width: 1_440, height: 900 }), SMALL_LAPTOP]
 
 test('a pod has one short name in every pane, and nothing on the first screen is clipped', async (context) => {
   const page = await open(context, demo)
-  for (const viewport of [{ width: 1_440, height: 900 }, SMALL_LAPTOP]) {
+  for (const viewport of VIEWPORTS) {
     await page.setViewportSize(viewport)
     await waitUntilRendered(page)
     await poll(() => listInSight(page, '.pod .name')).toHaveLength(8)
@@ -105,7 +106,7 @@ test('the sequence fits its pane, with the current row in sight', async (context
   const page = await open(context, demo)
   await page.setViewportSize(SMALL_LAPTOP)
   await click(page, 'Sequence')
-  for (const chapter of await page.locator('.entry').all()) {
+  for (const chapter of sampleRows(await page.locator('.entry').all(), 3)) {
     await chapter.click()
     await waitUntilRendered(page)
     await poll(() => page.locator('.sequence').evaluate((pane) => pane.scrollWidth - pane.clientWidth)).toBe(0)
@@ -132,7 +133,7 @@ export default scenario('maintenance', { nodes: 3, cloud: 'aws' }, ({ kubectl, w
 
 test('a failure fits a small laptop: its pods beside a badge, its main flows, and eight rows of its sequence', async (context) => {
   const page = await open(context, await createReport(runCommand(), 'maintenance.ts', MAINTENANCE))
-  for (const viewport of [{ width: 1_440, height: 900 }, SMALL_LAPTOP]) {
+  for (const viewport of VIEWPORTS) {
     await page.setViewportSize(viewport)
     await poll(() => readInSight(page, '.host .failure-badge')).toMatch(/\d+ failed/)
     await poll(() => listMapDefects(page)).toEqual([])
@@ -143,7 +144,7 @@ test('a failure fits a small laptop: its pods beside a badge, its main flows, an
   }
   await click(page, 'Sequence')
   await page.getByLabel('Object', { exact: true }).selectOption('')
-  for (let i = 0; i < 15; i++) {
+  for (let i = 0; i < (IS_SOAK ? 15 : 5); i++) {
     await waitUntilRendered(page)
     expect(await countSequenceRows(page)).toBeGreaterThanOrEqual(8)
     await click(page, 'Previous message')
@@ -154,7 +155,7 @@ test('no arrow of the Map passes through a label', async (context) => {
   const page = await open(context, demo)
   await page.setViewportSize(SMALL_LAPTOP)
   await getRegion(page, 'Steps').getByText('The shop is available').click()
-  for (let i = 0; i < 25; i++) {
+  for (let i = 0; i < (IS_SOAK ? 25 : 10); i++) {
     await page.keyboard.press('ArrowRight')
     await waitUntilRendered(page)
     expect(await listStruckLabels(page)).toEqual([])
@@ -310,6 +311,7 @@ test('a failure opens on its explanation, and a command on the component that re
 
 const OWN_ACTOR = `import { scenario } from 'kube-orrery'
 import { createMachine } from 'xstate'
+import { IS_SOAK, sampleRows, soakRows } from '#test/support/soak'
 export default scenario('door', { nodes: 1, controlPlanes: 3 }, ({ cluster, eventually }) => {
   const door = cluster.spawn(createMachine({ id: 'door', initial: 'shut', states: { shut: {}, open: {} } }), { host: 'node-1' })
   cluster.addNode({ role: 'control-plane' })

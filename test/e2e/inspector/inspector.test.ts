@@ -21,7 +21,7 @@ import { createCluster } from '#runtime/cluster/create'
 import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { createSimulation } from '#runtime/public-api/runtime'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, takeTurns } from '#test/support/soak'
 import { listNotes } from './notes.ts'
 import {
   chooseForm,
@@ -334,7 +334,8 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
     /netfilter\/node-\d → Pod default\/web-/,
   ]
   const caption = getRegion(page, 'Map').locator('.map-caption')
-  for (const [i, { title, recording }] of lessons.entries()) {
+  // lesson-stops.test.ts follows the notes of each walkthrough without a browser.
+  for (const [i, { title, recording }] of takeTurns([...lessons.entries()], 0, 3)) {
     // The walkthroughs take turns, so that each theme is seen at each width.
     await page.emulateMedia({ colorScheme: i % 2 === 0 ? 'light' : 'dark' })
     await page.setViewportSize({ width: i % 4 < 2 ? 1_024 : 1_440, height: 768 })

@@ -8,6 +8,7 @@ import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { createTempDirectory } from '#test/support/cli'
+import { soakRows } from '#test/support/soak'
 import { closeBrowser, listMapDefects, openPage, poll } from './pages.ts'
 import { listBoxes, listClippedTexts, listInSight } from './screen.ts'
 
@@ -31,7 +32,7 @@ function deploy(cluster: Cluster, replicas: Readonly<Record<string, number>>): v
 }
 
 test.for([
-  { shape: 'spread over three nodes', nodes: 3, cordoned: [], replicas: { frontend: 10, api: 8 } },
+  ...soakRows({ shape: 'spread over three nodes', nodes: 3, cordoned: [], replicas: { frontend: 10, api: 8 } }),
   {
     shape: 'with long names, nearly all on one node',
     nodes: 3,

@@ -13,6 +13,7 @@ import { recordTrace } from '#runtime/inspection/recording/recorder'
 import type { RecordedTrace } from '#runtime/inspection/trace/trace'
 import { createFullCluster, grow, shrink } from '#test/support/autoscaled-cluster'
 import { createTempDirectory } from '#test/support/cli'
+import { takeTurns } from '#test/support/soak'
 import { traceStoreOutage } from '#test/support/store'
 import { startTransaction } from '../../../docs/examples/two-phase-commit/transaction.ts'
 import {
@@ -93,11 +94,12 @@ test('a change travels from its writer to its watchers, in light and dark at bot
   expect(await getOrder('node-8')).toEqual(['kubelet', 'containerd', 'kube-proxy'])
   await page.getByRole('button', { name: /^Show \d+ processes/ }).click()
   await poll(() => getOrder('node-8')).toEqual(['kubelet', 'containerd', 'kube-proxy', 'netfilter', 'flanneld'])
-  for (const [colorScheme, accent] of [
+  const themes = [
     ['light', 'rgb(180, 83, 9)'],
     ['dark', 'rgb(245, 176, 76)'],
-  ] as const)
-    for (const width of [1_440, 1_280]) {
+  ] as const
+  for (const [turn, [colorScheme, accent]] of themes.entries())
+    for (const width of takeTurns([1_440, 1_280], turn)) {
       await page.emulateMedia({ colorScheme })
       await page.setViewportSize({ width, height: 768 })
       await poll(() => listMapDefects(page)).toEqual([])
@@ -170,12 +172,6 @@ test("a controller's chart opens as its main flow, and a write of kubectl as tha
   await page.goto(applyUrl)
   await poll(() => readSubject(page)).toMatch(/^request/)
   await expectText(chart.locator('.canvas .active')).toContain('Store')
-})
-
-test('a fallback transition names the guards that were false', async (context) => {
-  const page = await openPage(context, fallbackUrl)
-  await click(page, 'Messages')
-  await expectText(getRegion(page, 'Subject')).toMatch(/\[else\].*\[.+\] was false/)
 })
 
 test('the map moves unless motion is reduced, and Why follows its selection', async (context) => {

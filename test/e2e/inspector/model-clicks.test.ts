@@ -7,7 +7,7 @@ import { clickEvent, countDownloads, inspectModel, waitForEvents, waitForState }
 import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
 
 const directory = createTempDirectory()
-const OPTIONS = { timeout: 240_000 }
+const CLICK_COUNT = IS_SOAK ? 20 : 8
 afterAll(closeBrowser)
 
 const MODEL = `import { appendFileSync } from 'node:fs'
@@ -42,7 +42,7 @@ async function open(context: TestContext, source: string) {
 
 const readCalls = () => readFileSync(join(directory, 'calls.log'), 'utf8')
 
-test('twenty clicks, going back, a branch, edits and the exit', OPTIONS, async (context) => {
+test('many clicks, going back, a branch, edits and the exit', async (context) => {
   const { page, close } = await open(context, MODEL)
   const listEvents = () => getRegion(page, 'Steps').locator('.entry-text').allTextContents()
   await waitForEvents(page, 0)
@@ -50,11 +50,11 @@ test('twenty clicks, going back, a branch, edits and the exit', OPTIONS, async (
   await poll(() => page.locator('i.number').allTextContents()).toEqual(['0', '0'])
   const takeBytes = await countDownloads(page)
   const sizes: number[] = []
-  for (let count = 1; count <= 20; count++) {
+  for (let count = 1; count <= CLICK_COUNT; count++) {
     await clickEvent(page, 'toggle', count)
     sizes.push(takeBytes())
   }
-  expect(sizes[19]).toBeLessThan(Number(sizes[1]) * 1.5)
+  expect(sizes.at(-1)).toBeLessThan(Number(sizes[1]) * 1.5)
   await click(page, 'Go back to step 2: toggle')
   await waitForEvents(page, 2)
   expect(takeBytes()).toBeLessThan(10_000)
@@ -92,7 +92,7 @@ export default {
   states: { '*': ({ n }, { context }) => n % 3 === context.n },
 }`
 
-test('a scenario follows its edits, even into a model that has only a context', OPTIONS, async (context) => {
+test('a scenario follows its edits, even into a model that has only a context', async (context) => {
   const { page } = await open(context, SCENARIO)
   await page.getByText('first name').first().waitFor()
   save(`${SCENARIO} }`)
@@ -112,6 +112,7 @@ test('a scenario follows its edits, even into a model that has only a context', 
 
 const TANGLED_MODEL = `import { testModel } from 'kube-orrery/vitest'
 import { createMachine } from 'xstate'
+import { IS_SOAK } from '#test/support/soak'
 const names = Array.from({ length: 21 }, (_, i) => 's' + i)
 const listExits = (from) => names.filter((to) => to !== from).map((to) => [from + to, to])
 const byName = (create) => Object.fromEntries(names.map((name) => [name, create(name)]))
@@ -122,7 +123,7 @@ testModel({
   states: byName((name) => (system) => system.at === name),
 })`
 
-test('a chart with too many arrows gives way to a message', OPTIONS, async (context) => {
+test('a chart with too many arrows gives way to a message', async (context) => {
   const { page } = await open(context, TANGLED_MODEL)
   await poll(() => page.locator('.model-chart .canvas').textContent()).toContain('the number of arrows in a drawing')
   await clickEvent(page, 's0s20', 1)

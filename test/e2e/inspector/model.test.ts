@@ -39,12 +39,12 @@ async function runInVitest(source: string): Promise<string[]> {
   const { project } = await installPackage()
   writeFileSync(join(project, 'copied.test.ts'), source)
   const args = ['node_modules/vitest/vitest.mjs', 'run', 'copied', '--reporter=json', '--outputFile=cases.json']
-  await promisify(execFile)(process.execPath, args, { cwd: project, timeout: 100_000 })
+  await promisify(execFile)(process.execPath, args, { cwd: project, timeout: 400_000 })
   const [{ assertionResults }] = JSON.parse(readFileSync(join(project, 'cases.json'), 'utf8')).testResults
   return assertionResults.map(({ status, title }: Record<string, string>) => `${status} ${title}`)
 }
 
-test("a path that is clicked together in the README's model runs in vitest", { timeout: 240_000 }, async (context) => {
+test("a path that is clicked together in the README's model runs in vitest", async (context) => {
   const page = await openModel(context, README_MODEL)
   await waitForState(page, 'serving')
   expect(await page.locator('.enabled text').allTextContents()).toEqual(['deployBadImage', 'stop'])

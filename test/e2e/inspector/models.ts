@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline'
 import type { Page } from 'playwright-core'
 import { extractExamples } from '#test/support/guides'
 
-const LIFETIME_MS = 300_000
+const LIFETIME_MS = 600_000
 export const README_MODEL = 'release.test.ts'
 
 /** Writes the README's examples, and the manifests that its model loads. */

@@ -10,7 +10,17 @@ import { writeReport } from '#cli/public-api/node'
 import { createCluster } from '#runtime/cluster/create'
 import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { createTempDirectory } from '#test/support/cli'
-import { click, closeBrowser, expectText, getRegion, openPage, poll, waitUntilRendered } from './pages.ts'
+import { soakRows } from '#test/support/soak'
+import {
+  click,
+  closeBrowser,
+  expectText,
+  getRegion,
+  openPage,
+  poll,
+  WAIT_LIMIT_MS,
+  waitUntilRendered,
+} from './pages.ts'
 import { listInSight, listOverflowing, readInSight } from './screen.ts'
 
 const directory = createTempDirectory()
@@ -37,25 +47,25 @@ const CLICKS = [
   { name: 'an object', control: '.objects .row', answer: '.objects-panel .toolbar b' },
 ]
 
-test.for([
-  [390, 664],
-  [768, 700],
-  [1_100, 720],
-] as const)('at %i pixels, a click brings its answer into view', async ([width, height], context) => {
-  const page = await openPage(context, `${pathToFileURL(report).href}#step=99999`, {
-    viewport: { width, height },
-    reducedMotion: 'reduce',
-  })
-  const listWiderThanPane = async () => (await listOverflowing(page)).filter((html) => !/Statechart|canvas/.test(html))
-  for (const { name, control, answer } of CLICKS) {
-    await page.locator(control).first().click()
-    await waitUntilRendered(page)
-    await expect.poll(() => listInSight(page, answer), { message: name, timeout: 30_000 }).toHaveLength(1)
+test.for([[390, 664], ...soakRows([768, 700]), [1_100, 720]] as const)(
+  'at %i pixels, a click brings its answer into view',
+  async ([width, height], context) => {
+    const page = await openPage(context, `${pathToFileURL(report).href}#step=99999`, {
+      viewport: { width, height },
+      reducedMotion: 'reduce',
+    })
+    const listWiderThanPane = async () =>
+      (await listOverflowing(page)).filter((html) => !/Statechart|canvas/.test(html))
+    for (const { name, control, answer } of CLICKS) {
+      await page.locator(control).first().click()
+      await waitUntilRendered(page)
+      await expect.poll(() => listInSight(page, answer), { message: name, timeout: WAIT_LIMIT_MS }).toHaveLength(1)
+      await poll(listWiderThanPane).toEqual([])
+    }
+    await click(page, 'Sequence')
     await poll(listWiderThanPane).toEqual([])
-  }
-  await click(page, 'Sequence')
-  await poll(listWiderThanPane).toEqual([])
-})
+  },
+)
 
 test('on a phone, each caption stands above the acting component, with the playback controls in sight', async (context) => {
   const playground = join(directory, 'playground.html')

@@ -14,7 +14,7 @@ import { testModel } from '#cli/public-api/vitest/index'
 import { runModel } from '#runtime/public-api/testing'
 import { CHROMIUM } from '#test/support/chromium'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
-import { click, expectText, getRegion, poll } from './pages.ts'
+import { click, expectText, getRegion, poll, WAIT_LIMIT_MS } from './pages.ts'
 
 const LESSON = `import { scenario } from 'kube-orrery'
 export default scenario('One pod', { nodes: 1 }, ({ kubectl, note, run }) => {
@@ -181,12 +181,13 @@ describe.runIf(CHROMIUM !== undefined)('in Chromium', () => {
 
   testModel({
     // Playwright reads `Date` while it waits, which the model would take for an endless loop after ten seconds.
-    realTimeout: '4m',
+    realTimeout: '10m',
     machine: pageMachine,
     paths: [PATH],
     async setup(): Promise<System> {
       const browser = await chromium.launch({ executablePath: CHROMIUM as string })
       const page = await browser.newPage({ viewport: { width: 1_280, height: 720 }, reducedMotion: 'reduce' })
+      page.setDefaultTimeout(WAIT_LIMIT_MS)
       await page.addInitScript(GATE)
       // Without a fragment, the file would open its only lesson.
       await page.goto(`${pathToFileURL(file).href}#view=map`)

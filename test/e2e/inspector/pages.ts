@@ -4,6 +4,9 @@ import { expect, type TestContext } from 'vitest'
 import { CHROMIUM } from '#test/support/chromium'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 
+/** The limit of each wait is generous because the machine may be busy. It is reached only by a failure. */
+export const WAIT_LIMIT_MS = 120_000
+
 let browser: Browser | undefined
 
 export async function closeBrowser(): Promise<void> {
@@ -29,6 +32,7 @@ export async function openPage(context: TestContext, url: string, options?: Brow
   browser ??= await chromium.launch({ executablePath: CHROMIUM as string })
   const viewport = { width: 1_440, height: 900 }
   const page = await browser.newPage({ viewport, offline: url.startsWith('file:'), ...options })
+  page.setDefaultTimeout(WAIT_LIMIT_MS)
   const errors: string[] = []
   page.on('pageerror', ({ message }) => errors.push(message))
   page.on('console', (message) => message.text().includes('Content Security') && errors.push(message.text()))
@@ -42,7 +46,7 @@ export async function openPage(context: TestContext, url: string, options?: Brow
 }
 
 type Polling = ReturnType<typeof expect.poll>
-export const poll = (read: () => unknown): Polling => expect.poll(read, { timeout: 30_000 })
+export const poll = (read: () => unknown): Polling => expect.poll(read, { timeout: WAIT_LIMIT_MS })
 export const expectText = (locator: Locator): Polling => poll(() => locator.textContent())
 export const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 export const getRegion = (page: Page, name: string) => page.locator(`section[aria-label="${name}"]`)

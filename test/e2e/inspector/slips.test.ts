@@ -39,7 +39,7 @@ test('a fault can be ended at its start, although the run ends it later', async 
     if ((await faults.count()) === 0) await page.keyboard.press('ArrowRight')
     return faults.allTextContents()
   }).toEqual(['power off node-1 (active)'])
-  await page.getByRole('button', { name: 'End', exact: true }).click({ timeout: 5_000 })
+  await page.getByRole('button', { name: 'End', exact: true }).click()
   await expectText(getRegion(page, 'Notices')).toContain('has cut the rest of the run')
   await getRegion(page, 'Open faults').waitFor({ state: 'detached' })
 })

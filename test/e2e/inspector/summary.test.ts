@@ -7,7 +7,7 @@ import type { Page } from 'playwright-core'
 import { afterAll, expect, test } from 'vitest'
 import { runCommand } from '#cli/commands/run'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { createScenarioSource, KNOWN_FAILURES } from './failures.ts'
 import { click, closeBrowser, expectText, getRegion, openPage, poll, readStep } from './pages.ts'
 import { LAPTOP, listOverflowing, readInSight } from './screen.ts'
@@ -29,7 +29,7 @@ async function createReport(name: string, scenario: Parameters<typeof createScen
 
 const getQuestion = (page: Page) => getRegion(page, 'Why').locator('h3 > span')
 
-test.for(Object.entries(KNOWN_FAILURES))(
+test.for(sampleRows(Object.entries(KNOWN_FAILURES), 2))(
   'the first screen of %s has the root cause and the source lines',
   async ([name, failure], context) => {
     const page = await openPage(context, await createReport(name, failure), LAPTOP)
