@@ -18,47 +18,43 @@ function createDirectory(): string {
 it.each([
   { nodes: undefined, clusterIP: '10.0.0.1' },
   { nodes: 1, clusterIP: '10.96.0.1' },
-])(
-  "serves with envtest's certificates and flags (nodes: $nodes)",
-  { timeout: 120_000 },
-  async ({ nodes, clusterIP }) => {
-    const directory = createDirectory()
-    writeEnvtestAssets(directory, {
-      kubernetesVersion: '1.34',
-      featureGates: { ImageVolume: true, PodLevelResources: true },
-      ...(nodes !== undefined && { nodes }),
-    })
-    const plane = new TestControlPlane()
-    onTestFinished(() => plane.stop())
-    await plane.start(join(directory, 'etcd'), join(directory, 'kube-apiserver'), [
-      '--feature-gates',
-      'PodLevelResources=false',
-      '--feature-gates=ContainerRestartRules=true',
-      '--runtime-config=api/all=true',
-    ])
-    const read = async (path: string) => JSON.parse((await plane.request(`/api/v1/${path}`)).body.toString())
-    expect((await read('nodes')).items).toHaveLength(nodes ?? 0)
-    expect((await read('services')).items).toMatchObject([{ spec: { clusterIP } }])
-    const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [42] } }]
-    const pod = {
-      metadata: { name: 'p' },
-      spec: {
-        serviceAccountName: 'missing',
-        resources: { limits: { cpu: '1' } },
-        volumes: [{ name: 'v', image: { reference: 'data:1' } }],
-        containers: [{ name: 'c', image: 'nginx', restartPolicy: 'Never', restartPolicyRules }],
-      },
-    }
-    expect((await plane.request('/api/v1/namespaces/default/pods', pod)).status).toBe(201)
-    // The gates that envtest passes are added to those of the stand-in, and override them.
-    const { spec } = await read('namespaces/default/pods/p')
-    expect(spec).not.toHaveProperty('resources')
-    expect(spec).toMatchObject({ volumes: pod.spec.volumes, containers: [{ restartPolicyRules }] })
-    expect((await plane.request('/apis')).headers.warning).toBe(
-      '299 - "kube-orrery ignores the kube-apiserver flag --runtime-config=api/all=true"',
-    )
-  },
-)
+])("serves with envtest's certificates and flags (nodes: $nodes)", async ({ nodes, clusterIP }) => {
+  const directory = createDirectory()
+  writeEnvtestAssets(directory, {
+    kubernetesVersion: '1.34',
+    featureGates: { ImageVolume: true, PodLevelResources: true },
+    ...(nodes !== undefined && { nodes }),
+  })
+  const plane = new TestControlPlane()
+  onTestFinished(() => plane.stop())
+  await plane.start(join(directory, 'etcd'), join(directory, 'kube-apiserver'), [
+    '--feature-gates',
+    'PodLevelResources=false',
+    '--feature-gates=ContainerRestartRules=true',
+    '--runtime-config=api/all=true',
+  ])
+  const read = async (path: string) => JSON.parse((await plane.request(`/api/v1/${path}`)).body.toString())
+  expect((await read('nodes')).items).toHaveLength(nodes ?? 0)
+  expect((await read('services')).items).toMatchObject([{ spec: { clusterIP } }])
+  const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [42] } }]
+  const pod = {
+    metadata: { name: 'p' },
+    spec: {
+      serviceAccountName: 'missing',
+      resources: { limits: { cpu: '1' } },
+      volumes: [{ name: 'v', image: { reference: 'data:1' } }],
+      containers: [{ name: 'c', image: 'nginx', restartPolicy: 'Never', restartPolicyRules }],
+    },
+  }
+  expect((await plane.request('/api/v1/namespaces/default/pods', pod)).status).toBe(201)
+  // The gates that envtest passes are added to those of the stand-in, and override them.
+  const { spec } = await read('namespaces/default/pods/p')
+  expect(spec).not.toHaveProperty('resources')
+  expect(spec).toMatchObject({ volumes: pod.spec.volumes, containers: [{ restartPolicyRules }] })
+  expect((await plane.request('/apis')).headers.warning).toBe(
+    '299 - "kube-orrery ignores the kube-apiserver flag --runtime-config=api/all=true"',
+  )
+})
 
 it('replaces its own files, but never a real binary', () => {
   const [own, real] = [createDirectory(), createDirectory()]

@@ -15,7 +15,7 @@ const CHART = 'docs/examples/chart'
 const directory = createTempDirectory()
 beforeEach((context) => skipUnlessInstalled(context, 'helm', isHelmInstalled()))
 
-test('installs, tests, upgrades and rolls back a release', { timeout: 120_000 }, async ({ onTestFinished }) => {
+test('installs, tests, upgrades and rolls back a release', async ({ onTestFinished }) => {
   const session = await KubectlSession.start('30x', { nodes: 1 })
   onTestFinished(() => session.end())
   const env = { PATH: process.env['PATH'], HOME: session.folder, KUBECONFIG: join(session.folder, 'kubeconfig') }

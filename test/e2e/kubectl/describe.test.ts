@@ -37,7 +37,7 @@ function maskAges(text: string): string {
   return masked.replace(/^Events:\n(?: .*\n)+/gm, (events) => events.replace(/ +/g, ' '))
 }
 
-test('describe prints what the real kubectl prints', { timeout: 300_000 }, async (context) => {
+test('describe prints what the real kubectl prints', async (context) => {
   skipUnlessInstalled(context, 'kubectl v1.32', hasKubectl())
   const real = await KubectlSession.start('paused', { nodes: 2 })
   context.onTestFinished(() => real.end())

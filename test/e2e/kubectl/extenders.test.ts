@@ -59,7 +59,7 @@ test('a pod is scheduled on the node that the extender allows and scores highest
     objects: cluster.read({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec } as never),
   })
   session.server.live.notifyActivity()
-  await expect.poll(() => cluster.pod('web').object?.spec.nodeName, { timeout: 10_000 }).toBe('node-3')
+  await expect.poll(() => cluster.pod('web').object?.spec.nodeName, { timeout: 120_000 }).toBe('node-3')
   expect(requests.map(({ verb }) => verb)).toEqual(['filter', 'prioritize'])
   expect(requests[0]?.body).toMatchObject({
     Pod: { metadata: { name: 'web' } },

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { Relay } from '#cli/testing/operator/relay'
 import { isAlive } from './fixtures.ts'
 
-test('a relay whose command has failed leaves no process or directory behind', { timeout: 120_000 }, async () => {
+test('a relay whose command has failed leaves no process or directory behind', async () => {
   vi.stubEnv('PYTHONUNBUFFERED', undefined)
   onTestFinished(() => void vi.unstubAllEnvs())
   const relay = Relay.shared

@@ -10,7 +10,7 @@ import { createDriver } from './connection-driver.ts'
 const folder = createTempDirectory()
 const EVENTUALLY = { timeout: 90_000, interval: 1_000 }
 
-test('the connection works against orrery serve', { timeout: 240_000 }, async (context) => {
+test('the connection works against orrery serve', async (context) => {
   skipOnWindows('Unix sockets')
   skipUnlessInstalled(context, 'kubectl', findOnPath('kubectl') !== undefined)
   const flag = `--kubeconfig=${join(folder, 'kubeconfig')}`

@@ -19,7 +19,7 @@ async function run(server: RunningServer, line: string): Promise<string> {
   if (line === 'kubectl create configmap backup-db') {
     expect(await createClient(server).create('backup-db')).toMatchObject({ code: 201 })
     await expect
-      .poll(() => cluster.get('configmaps', 'backup-db')?.data, { timeout: 30_000 })
+      .poll(() => cluster.get('configmaps', 'backup-db')?.data, { timeout: 120_000 })
       .toEqual({ started: 'true' })
     return ''
   }

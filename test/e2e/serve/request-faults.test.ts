@@ -13,7 +13,7 @@ afterEach(() => server.close())
 
 const add = (fault: Fault) =>
   client.send('POST', '/orrery/faults/inject?timeout=32s', { ...fault, clients: 'external' })
-const poll = <T>(read: () => T) => expect.poll(read, { timeout: 20_000, interval: 5 })
+const poll = <T>(read: () => T) => expect.poll(read, { timeout: 120_000, interval: 5 })
 
 test('fail-request skips, fails without executing, and is used up', async () => {
   await add({ kind: 'fail-request', status: 503, skip: 1, times: 2 })

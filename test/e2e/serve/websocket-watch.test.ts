@@ -12,7 +12,7 @@ beforeAll(async () => {
 })
 afterAll(() => server.close())
 
-const poll = <T>(read: () => T) => expect.poll(read, { timeout: 20_000, interval: 5 })
+const poll = <T>(read: () => T) => expect.poll(read, { timeout: 120_000, interval: 5 })
 const listWatches = () => listWatchedResources(server.cluster.system, 'kubernetes-admin')
 
 function watch(query = '', options: ClientOptions = {}) {

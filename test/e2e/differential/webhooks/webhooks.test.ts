@@ -37,7 +37,7 @@ async function serve(cluster: Cluster, options: Partial<ClusterServerOptions> = 
   return createApiClient(config)
 }
 
-test('answers like kube-apiserver 1.32.3', { timeout: 60_000 }, async () => {
+test('answers like kube-apiserver 1.32.3', async () => {
   const results = await runWebhookConversation(await serve(createCluster({ apiOnly: true, ...RECORDED_RELEASE })), () =>
     sleep(100),
   )
