@@ -9,6 +9,7 @@ import type { ApiObject } from '#protocol/objects'
 import { findServiceByHost, SERVICE_SUFFIX } from '#runtime/cluster-state/queries/dependencies'
 import { dropNulls } from '#runtime/cluster-state/queries/pod-templates'
 import { listHosts, PRIVATE_DOMAIN } from '#runtime/cluster-state/references/hosts'
+import { redactSecrets } from '../output/filter.ts'
 import type { Explained } from './cluster-settings.ts'
 import { describeLack } from './real-cluster/classes.ts'
 import type { RealObjects } from './real-cluster/read.ts'
@@ -60,6 +61,8 @@ export function listExternalHosts(
     listHosts(reader, pod).map(({ host }) => ({ host, object, from: object.metadata.namespace })),
   )
   const entries = uses.flatMap(({ host, object, from }): Explained<string> | [] => {
+    // The config file is committed, and a Secret may come from a file that is not.
+    if (redactSecrets(host) !== host) return []
     if (isListedHost(declared, host) || findServiceByHost(host, from, services)) return []
     const reason = `for ${describeObject(object)}`
     if (findServiceByHost(host, from, realServices as readonly ApiObject[])) return { value: host, reason }

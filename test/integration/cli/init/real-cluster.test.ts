@@ -280,6 +280,16 @@ test('without --from, only a host in a namespace that the manifests never touch 
   expect(out).toContain('has these Services:\n  collector.observability.svc\n')
 })
 
+test('a host that is the value of a Secret stays out of the config file', async () => {
+  const metadata = { name: 'db', namespace: 'shop' }
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { DB_HOST: 'hunter2.vault.svc' } }
+  const env = [{ name: 'CACHE_HOST', value: 'redis.data.svc' }]
+  const project = new Project(directory, [createWeb({}, { env, envFrom: [{ secretRef: { name: 'db' } }] }), secret])
+  await project.initFromManifests()
+  expect(project.read(CONFIG)).toContain('redis.data.svc')
+  expect(project.read(CONFIG)).not.toContain('hunter2')
+})
+
 describe('check.baseRef', () => {
   const COMMIT = '-c user.name=a -c user.email=a@example.com -c commit.gpgsign=false commit --allow-empty -m a'
   const REMOTE = 'remote add origin ../absent'
