@@ -41,11 +41,13 @@ const isUnfinishedPod: HealthRule = (live) => {
 }
 
 /** The real cluster's class may bind a claim at once, although the one that the simulator has made up waits for a pod. */
-const isUnboundClaim: HealthRule = (live, { reader }, input) => {
+const isUnboundClaim: HealthRule = (live, { reader, options }, input) => {
   const claim = live as PersistentVolumeClaim
   if (claim.status?.phase === 'Bound') return false
   const name = getStorageClassName(claim)
-  if (reader.mirror !== undefined || input.some((each) => getManifestId(each) === `StorageClass/${name}`)) return true
+  const isListed = options.storageClasses?.some((each) => each.name === name)
+  const isDefined = input.some((each) => getManifestId(each) === `StorageClass/${name}`)
+  if (reader.mirror !== undefined || isListed || isDefined) return true
   const storageClass = reader.find('storageclasses.storage.k8s.io', name) as StorageClass | undefined
   if (storageClass === undefined) return true
   const isDefault =

@@ -80,6 +80,16 @@ test.each([
   expect(errors.map(({ cause }) => cause)).toEqual(causes)
 })
 
+test.each([
+  ['local-path', true, []],
+  ['disk', false, ['rejected']],
+])('a larger claim of the listed class %s with allowVolumeExpansion: %s has the errors %j', (name, allows, causes) => {
+  const fields = { provisioner: 'rancher.io/local-path', volumeBindingMode: 'WaitForFirstConsumer' }
+  const cluster = { ...OPTIONS.cluster, storageClasses: [{ name, ...fields, allowVolumeExpansion: allows }] }
+  const errors = listErrors(withClaim(name), withClaim(name, '4Gi'), { cluster })
+  expect(errors.map(({ cause }) => cause)).toEqual(causes)
+})
+
 test('with server-side apply, multi-attach advises maxSurge: 0 in place of Recreate', () => {
   const { findings } = checkManifests(withClaim('disk'), {
     apply: 'server',

@@ -192,6 +192,13 @@ test.each<[name: string, templates: string[]]>([
   expect(cluster.assumptions.map(({ feature }) => feature)).not.toContain('gitops-wait')
 })
 
+test("a listed class is no guess, even if it equals the simulator's default", () => {
+  const standard = { name: 'standard', provisioner: 'rancher.io/local-path', volumeBindingMode: 'WaitForFirstConsumer' }
+  const cluster = createCluster({ nodes: 1, storageClasses: [standard] })
+  const manifests = load(ARGO, [claim(wave(-1), 'standard'), mounting({})])
+  expect(() => installManifests(cluster, manifests, { within: '10s' })).toThrow('the sync stops in wave -1')
+})
+
 test("a later wave waits for a LoadBalancer's address", () => {
   const cluster = createCluster({ nodes: 1, cloud: 'aws' })
   const balancer = early('v1', 'Service', 'db', { ...SERVICE, type: 'LoadBalancer' })
