@@ -25,6 +25,14 @@ test('a file expands to itself and a folder to its manifests', () => {
   expect(expandInputPath(directory)).toEqual([web])
   expect(loadManifestPaths([directory], v132).manifests.map(({ object }) => object.kind)).toEqual(['Deployment'])
 })
+test('a baseline among the manifests gets no notice, and a manifest with such a name is read', () => {
+  const manifest = writeFixture('named/pod-security.baseline.yaml', WEB_DEPLOYMENT_YAML)
+  writeFixture('named/staging.baseline.yaml', 'format: 1\nexperiments: [deploy]\n')
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  expect(expandInputPath(dirname(manifest))).toEqual([manifest])
+  expect(write).not.toHaveBeenCalled()
+  write.mockRestore()
+})
 test('rejects a scenario file as a manifest', () => {
   expect(() => loadManifestPaths([writeFixture('scenario.ts', '')], v132)).toThrow(/scenario\.ts: not a manifest/)
 })
