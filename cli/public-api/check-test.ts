@@ -46,7 +46,7 @@ type CaseOutcome =
   | {
       readonly status: 'failed'
       readonly error: Error
-      /** The problems that are reported here for the first time. Each becomes an annotation in GitHub Actions. */
+      /** The problems that are reported here for the first time. */
       readonly problems: readonly Problem[]
       readonly first?: { readonly name: string; readonly error: Error }
     }
@@ -210,6 +210,10 @@ export function createCheckCases(
   let queue = Promise.resolve()
 
   const getStyle = (): ReportStyle => ({ updateCommand, isVerbose: isVerboseRequested() })
+  const annotate = (problems: readonly Problem[]): void => {
+    if (!isGitHubActions()) return
+    for (const each of problems.flatMap((problem) => toAnnotations(problem, origin, getStyle()))) printAnnotation(each)
+  }
   const judge = async (experiments: readonly ExperimentName[], isUpdate: boolean): Promise<CaseOutcome[]> => {
     try {
       // The baseline needs the base too, so every selection of cases loads it.
@@ -222,17 +226,16 @@ export function createCheckCases(
       if (rest !== undefined) return judgeRemainder(blocking, rest, style)
       if ('refusals' in run) return judgeRefusal(run, experiments, style)
       const mayUpgrade = prepared && experiments.includes('upgrade') && !hasFailedToStart(run.results, run.settings)
-      return judgeCases(run, mayUpgrade ? await testUpgrade(prepared, run) : undefined, style)
+      const upgrade = mayUpgrade ? await testUpgrade(prepared, run) : undefined
+      // These warnings fail no case, and nobody reads the log of a job that has passed.
+      annotate(upgrade?.warnings ?? [])
+      return judgeCases(run, upgrade, style)
     } catch (thrown) {
       const error = filterError(keepUserFrames(thrown instanceof Error ? thrown : new Error(String(thrown))))
       return experiments.map((_, i) =>
         i === 0 ? { status: 'failed', error, problems: [] } : { status: 'skipped', reason: 'the check could not run' },
       )
     }
-  }
-  const annotate = (judged: readonly CaseOutcome[]): void => {
-    const problems = judged.flatMap((outcome) => (outcome.status === 'failed' ? outcome.problems : []))
-    for (const each of problems.flatMap((problem) => toAnnotations(problem, origin, getStyle()))) printAnnotation(each)
   }
   const runWaiting = async (isUpdate: boolean): Promise<void> => {
     // This lets the other cases join, if the runner starts them concurrently.
@@ -241,7 +244,8 @@ export function createCheckCases(
     if (experiments.length === 0) return
     const redactor = new SecretRedactor()
     const judged = await withRedactor(redactor, () => judge(experiments, isUpdate))
-    if (isGitHubActions()) withRedactor(redactor, () => annotate(judged))
+    const problems = judged.flatMap((outcome) => (outcome.status === 'failed' ? outcome.problems : []))
+    withRedactor(redactor, () => annotate(problems))
     for (const [i, name] of experiments.entries()) outcomes.set(name, judged[i])
   }
   return listed.map((experiment) => ({

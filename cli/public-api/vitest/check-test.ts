@@ -23,7 +23,8 @@ const placeIn = (file: string) => ({ stacks: [{ method: '', file, line: 1, colum
  * A case fails on an error, and on a warning, an untested object or a longer outage that `orrery.baseline.yaml` does not
  * have. `vitest -u` writes that file beside the config file. See docs/reference/baseline.md.
  *
- * @param app The result of `loadConfig`. You may change its manifests, or spread it into an object with other options.
+ * @param app The result of `loadConfig`. You may spread it into an object with other options. To edit its manifests,
+ *   use the option `transform` of `loadConfig`.
  * @example
  * checkTest(await loadConfig(import.meta.dirname))
  */
@@ -37,7 +38,7 @@ export function checkTest(app: ClusterOptions): void {
         const outcome = await run({ testFile: task.file, selected, isUpdate: isUpdatingSnapshots() })
         if (outcome.status === 'skipped') skip(outcome.reason)
         if (outcome.status !== 'failed') return
-        // A container in a job may have that reporter, but lack the variable that makes the check annotate the manifests.
+        // With the variable GITHUB_ACTIONS, the check annotates the manifests. Without it, the reporter may still be on.
         if (outcome.problems.length > 0 && !isGitHubActions()) Object.assign(outcome.error, placeIn(task.file.filepath))
         // Vitest prints only the first of the errors that have the same stack, below the names of all their cases. A JUnit
         // report still has the message of each.

@@ -106,7 +106,7 @@ async function runCase(folder = root) {
   vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => Boolean((text += chunk)))
   const cases = createCheckCases(await loadConfig(folder), { npm: 'update', direct: 'update' })
   const outcome = await cases.find(({ name }) => name === 'upgrade')?.run({ testFile: {} })
-  return { status: outcome?.status, text: outcome?.status === 'failed' ? outcome.error.message : text }
+  return { status: outcome?.status, text: outcome?.status === 'failed' ? text + outcome.error.message : text }
 }
 
 describe('the base', () => {
@@ -218,11 +218,14 @@ describe('the verdict', () => {
   test('a changed Job that no tool manages is a warning, and hides no lost data', async () => {
     commit({ ...config(), ...web({ claim: 'a' }), 'k8s/rest.yaml': [claim('a'), job('migrate:1')] })
     write({ ...web({ claim: 'b' }), 'k8s/rest.yaml': [claim('b'), job('migrate:2')] })
+    vi.stubEnv('GITHUB_ACTIONS', 'true')
     const { status, text } = await runCase()
     expect(status).toBe('failed')
     expect(text).toMatch(/^ERROR .*\[empty-disk in upgrade]/m)
     expect(text).toMatch(/^WARNING .*Job\/default\/migrate .*\[rejected in upgrade]/m)
     expect(text).toMatch(/^WARNING .*\[deleted-data in upgrade]/m)
+    expect(text).toMatch(/^::error file=k8s\/web.yaml,line=1,title=\S+ empty-disk::/m)
+    expect(text).toMatch(/^::warning file=k8s\/rest.yaml,line=3,title=\S+ rejected::/m)
   })
 
   test('the revert of a refused commit passes, also after a new image and an invalid commit', async () => {
