@@ -43,12 +43,19 @@ export function withConfiguredReleases(
       reportSkipped(`the Helm release of ${chart}`, `its objects are applied, but helm will not find them. ${problem}`)
       continue
     }
-    const key = digestPlan(plan)
-    releasePlans[key] = plan
+    const kept = flags.loadedConfig?.values.check?.apply === 'client' ? withClientSideApply(plan) : plan
+    const key = digestPlan(kept)
+    releasePlans[key] = kept
     manifests = manifests.map((each) => (isInRelease(each, chart, plan) ? { ...each, release: key } : each))
   }
   return { ...input, manifests, releasePlans }
 }
+
+/** Helm 4 keeps the method of a release's first revision, so the upgrades of a test use it too. */
+const withClientSideApply = (plan: ReleasePlan): ReleasePlan => ({
+  ...plan,
+  release: { ...plan.release, apply_method: 'csa' },
+})
 
 function findObstacle(
   chart: string,

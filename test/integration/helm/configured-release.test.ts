@@ -200,6 +200,15 @@ describe('a repeated variable', () => {
     expect(() => check(app)).toThrow(refusal)
   })
 
+  test('is accepted by a test and its upgrades with Helm 4 and check.apply: client', async (context) => {
+    useHelm(context, 4)
+    const config = `${CONFIG}\ncheck: { apply: client }`
+    const { folder, chart } = createProject({ 'chart/templates/pod.yaml': pod, 'orrery.config.yaml': config })
+    const cluster = createCluster(await loadConfig(folder))
+    cluster.helm(`upgrade shop ${chart} --reuse-values`)
+    expect(cluster.release('shop')).toMatchObject({ status: 'deployed', revision: 2 })
+  })
+
   test('is accepted by both with Helm 3', async (context) => {
     useHelm(context, 3)
     const app = await loadConfig(createProject({ 'chart/templates/pod.yaml': pod }).folder)
