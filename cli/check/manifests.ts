@@ -39,11 +39,20 @@ type SettingFlags = Pick<CheckSettings, 'allowUntested' | 'failOn' | 'failOnExis
 
 export interface ManifestCheckFlags extends RunnerFlags, StrictModeFlag, OutputFlags, SettingFlags {
   readonly experiment?: readonly string[] | undefined
+  readonly base?: readonly string[] | undefined
+  readonly baseRef?: string | undefined
   readonly maxOutage?: number | undefined
   readonly timeout?: number | undefined
   readonly lookAhead?: number | undefined
   /** Where the baseline of these manifests lies, if they have one. */
   readonly baselinePath?: string | undefined
+}
+
+/** With `check.baseRef`, the config file lists `upgrade` for `checkTest`. Here, that experiment needs a flag for its base. */
+function listConfiguredExperiments({ loadedConfig, base, baseRef }: ManifestCheckFlags): CheckSettings['experiments'] {
+  const { experiments, baseRef: deployedBranch } = loadedConfig?.values.check ?? {}
+  if (deployedBranch === undefined || (base ?? baseRef) !== undefined) return experiments
+  return experiments && ['deploy', ...experiments.filter((name) => name !== 'upgrade')]
 }
 
 /** Flags override the `check` section of the config file, which overrides its `warnings`. */
@@ -53,7 +62,7 @@ function resolveSettings(flags: ManifestCheckFlags): ResolvedCheckSettings {
   return resolveCheckSettings({
     ...(failsOnEveryWarning && { failOn: 'warning' }),
     ...flags.loadedConfig?.values.check,
-    ...(experiment && { experiments: experiment }),
+    experiments: experiment ?? listConfiguredExperiments(flags),
     ...(allowUntested && { allowUntested }),
     ...(failOn && { failOn }),
     ...(failOnExisting && { failOnExisting }),

@@ -363,6 +363,12 @@ describe('orrery check', () => {
     })
   })
 
+  test('does not miss an upgrade that the config file lists for checkTest', async () => {
+    writeProject(HEALTHY, { experiments: ['upgrade'], baseRef: 'main', lookAhead: 0 })
+    expect(await check()).toMatchObject({ code: 0 })
+    expect(await check('--experiment', 'upgrade')).toMatchObject({ code: 2 })
+  })
+
   test('writes a baseline that checkTest accepts', async () => {
     writeProject(WITH_WARNING)
     vi.stubEnv('ORRERY_UPDATE', '1')
