@@ -68,7 +68,12 @@ export function listExternalHosts(
     if (findServiceByHost(host, from, realServices as readonly ApiObject[])) return { value: host, reason }
     const wanted = parseServiceHost(host)
     if (wanted === undefined || namespaces.has(wanted.namespace)) return []
-    if (realServices.length > 0) return { value: host, reason: describeLack(object), isDoubtful: true }
+    if (realServices.length > 0) {
+      // A name such as `lists.to` may be a public one.
+      const isInCluster =
+        SERVICE_SUFFIX.test(host) || realServices.some(({ metadata }) => metadata.namespace === wanted.namespace)
+      return isInCluster ? { value: host, reason: describeLack(object), isDoubtful: true } : []
+    }
     const meant = services.find(({ metadata }) => metadata.name === wanted.name)
     if (meant === undefined) return { value: host, reason }
     return {

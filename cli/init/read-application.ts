@@ -9,7 +9,7 @@ import type { LocatedManifest } from '#manifests/problems'
 import { InvalidInputError } from '../common/errors.ts'
 import { collectInputFiles } from '../common/input-files.ts'
 import { getReleaseNameFromMetadata, type HelmOptions, isChart } from '../helm/render.ts'
-import { type ConfigFile, getConfiguredProfile } from '../input/config.ts'
+import { type ConfigFile, getConfiguredProfile, withConfig } from '../input/config.ts'
 import { loadNamedOrConfiguredManifests } from '../input/configured-manifests.ts'
 import { canBeReadAgain, expandInputPaths, isStandardInput } from '../input/manifests.ts'
 import { findBaseRef } from './base-ref.ts'
@@ -60,7 +60,7 @@ export function readApplication(
   const given = { ...named, ...(guessedRelease && { release: guessedRelease }) }
   const { allowRemote, enableHelm, apiVersions } = flags
   const loadOptions = { allowRemote, enableHelm, apiVersions }
-  const profile = getConfiguredProfile({ ...existing?.values, ...(kubernetesVersion && { kubernetesVersion }) })
+  const profile = getConfiguredProfile(withConfig(kubernetesVersion ? { kubernetesVersion } : {}, existing))
   const read = (settings: ConfigContent['application']) => {
     const application = { ...settings, provided }
     const loadedConfig = {

@@ -156,12 +156,13 @@ function startsEmpty(
   return declared !== undefined && !existed && ![volumeName, selector, dataSource, dataSourceRef].some(Boolean)
 }
 
-/** Whether the same files are now mounted at another path, and a changed variable, flag or file points there. */
+/** Whether the same files are now mounted at another path, and a variable, flag or file points there. */
 const isRemountedAtConfiguredPath = (pair: ContainerPair, from: StorageLocation): boolean =>
   (pair.after.container.volumeMounts ?? []).some(
     ({ mountPath }) =>
       describeLocation(findStorageLocation(pair.after, mountPath)) === describeLocation(from) &&
-      listSettingChanges(pair).some(({ after }) => after?.kind !== 'image' && after?.value.includes(mountPath)),
+      (pair.after.settings?.some(({ value }) => value === mountPath) ||
+        listSettingChanges(pair).some(({ after }) => after?.kind !== 'image' && after?.value.includes(mountPath))),
   )
 
 /** Lists the paths that were on a claim, and now lead to a disk without that data. */

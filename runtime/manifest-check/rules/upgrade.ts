@@ -1,5 +1,6 @@
 /** Rules for problems in the upgrade between two versions that each work alone. */
 
+import { findOperatedKind } from '#api/assumptions/operated-kinds'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { isHook } from '#manifests/hooks'
 import { getManifestId } from '#manifests/source-position'
@@ -172,9 +173,22 @@ function findDeletedClaims(observation: Observation) {
   })
 }
 
+/** Only its operator knows what becomes of the volumes of a database, so this finding always has an assumption. */
+const findDeletedDatabases = (prunings: readonly FactOf<'pruning'>[]) =>
+  prunings
+    .filter(({ manifest: { object } }) => findOperatedKind(object)?.role === 'workload' && object.kind !== 'Rollout')
+    .map(({ manifest }) => ({
+      object: getManifestId(manifest),
+      message: 'the upgrade deletes it, and its operator may delete its volumes',
+      evidence: ['The change removes it from your manifests'],
+      assumption: 'Its operator, which the simulator does not run, deletes the volumes too.',
+      fix: 'Keep it under its old name, or back up its data first.',
+    }))
+
 export const deletedData = defineRule({
   id: 'deleted-data',
-  summary: 'The upgrade deletes a claim with its volume, or a CustomResourceDefinition with its objects.',
+  summary:
+    "The upgrade deletes a claim with its volume, an operator's database, or a CustomResourceDefinition with its objects.",
   severity: 'warning',
   detect(observation) {
     if (observation.before.upgradesTo === undefined) return []
@@ -190,7 +204,7 @@ export const deletedData = defineRule({
     // A chart may be pruned together with plain manifests, whose fate is unknown.
     const isCertain = ({ object, workload }: { object: string; workload?: string }): boolean =>
       prunings.some((each) => each.isCertain && [object, workload].includes(getManifestId(each.manifest)))
-    return [...findDeletedClaims(observation), ...definitions].map((each) => ({
+    return [...findDeletedClaims(observation), ...definitions, ...findDeletedDatabases(prunings)].map((each) => ({
       property: 'completes' as const,
       assumption: isCertain(each) ? undefined : findPruningAssumption(prunings),
       ...each,

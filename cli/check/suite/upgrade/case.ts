@@ -139,7 +139,9 @@ async function findVersionBeforeRefusal(
       const isSuspect = listChangesBeyondImages(earlier.objects, later.objects).some((id) => touched.includes(id))
       const upgrade = { ...environment, settings: { ...environment.settings, suppress }, base: earlier.objects }
       const refused = isSuspect ? await listRefusedObjects({ ...upgrade, objects: base.objects }) : []
-      if (refused.some((id) => touched.includes(id))) return earlier
+      if (refused.some(({ id, isRecreated }) => !isRecreated && touched.includes(id))) return earlier
+      // Nothing that happened to an object before the team recreated it still counts.
+      touched = touched.filter((id) => !refused.some((each) => each.id === id))
       suppress.push(...earlier.suppress)
     }
     later = earlier
@@ -202,18 +204,20 @@ async function testFromDeployedVersion(
       base.problems.length > 0 ? base : await runFrom(base, history, environment)
     if ('problems' in outcome) {
       notes.push(
-        `${abbreviate(base)} could not be installed, so it is no base: ${outcome.problems.slice(0, 2).join(' ')}`,
+        `${abbreviate(base)} cannot be deployed, because it is invalid: ${outcome.problems.slice(0, 2).join(' ')}`,
       )
       const commit: string | undefined = back < MAX_VERSIONS_BACK ? history.findPreviousCommit(base.commit) : undefined
       base = commit === undefined ? undefined : await history.load(commit)
       continue
     }
-    const findings = judgeUpgrade(outcome.results, history.objects, suite)
+    const findings = judgeUpgrade(outcome.results, history.objects, suite, base.suppress)
     // Each earlier version costs a rendering, which is worth it only before a failure.
     const depth = Math.min(findings.problems.length > 0 ? MAX_VERSIONS_BACK : 1, MAX_VERSIONS_BACK - back)
     const deployed: Version | undefined = await findVersionBeforeRefusal(history, base, environment, depth)
     if (deployed === undefined) return describeUpgrade(base, outcome.results, findings, notes)
-    notes.push(`The upgrade from ${abbreviate(deployed)} to ${abbreviate(base)} is refused, so the latter is no base.`)
+    notes.push(
+      `${abbreviate(base)} cannot be deployed, because the upgrade to it from ${abbreviate(deployed)} is refused.`,
+    )
     base = deployed
   }
   const result = skip('no earlier version is valid')

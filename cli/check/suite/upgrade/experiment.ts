@@ -97,17 +97,21 @@ export async function runUpgrade(
   const prepared = base.map((object) => findSuccessor(object) ?? object)
   if (prepared.every((object, i) => object === base[i])) return { results }
   const rest = await runUpgrade({ ...upgrade, base: prepared })
-  return { results: [...results, ...('results' in rest ? rest.results : [])] }
+  // The recreated pods run from the start of this second upgrade, but really get the new configuration.
+  const isReal = ({ cause, object }: Violation) => cause !== 'stale-configuration' || !recreated.includes(object)
+  const later = 'results' in rest ? rest.results : []
+  return { results: [...results, ...later.map((run) => ({ ...run, violations: run.violations.filter(isReal) }))] }
 }
 
-/** Lists the objects for which an earlier upgrade was refused, unless the team has recreated them. */
-export async function listRefusedObjects(upgrade: Upgrade): Promise<string[]> {
+/** Lists the objects for which an earlier upgrade was refused, and says whether the team has recreated each. */
+export async function listRefusedObjects(upgrade: Upgrade): Promise<{ id: string; isRecreated: boolean }[]> {
   try {
     // `provided` describes what the present version needs.
     const results = await runJobs(deploy(upgrade, true), [MAIN_JOB])
-    return listRefusals(results)
-      .filter((each) => !isRecreated(each, upgrade.objects, upgrade.settings.suppress))
-      .map(({ violation }) => violation.object)
+    return listRefusals(results).map((each) => ({
+      id: each.violation.object,
+      isRecreated: isRecreated(each, upgrade.objects, upgrade.settings.suppress),
+    }))
   } catch (error) {
     if (isManifestRefusal(error)) return []
     throw error

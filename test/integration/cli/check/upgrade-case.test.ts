@@ -215,6 +215,39 @@ describe('the verdict', () => {
     expect(await runCase()).toMatchObject({ status: 'failed' })
   })
 
+  test('a version is deployed if each refusal on the way to it was suppressed', async () => {
+    const excuse = (detail: string) => config({}, { suppress: [{ cause: 'rejected', detail, reason: 'By hand' }] })
+    const version = (tier: string, app: string) => ({
+      'k8s/web.yaml': JSON.stringify(deployment({ tier })).replaceAll('"app":"web"', `"app":"${app}"`),
+    })
+    commit({ ...config(), ...version('a', 'a') })
+    commit({ ...excuse('spec.selector.matchLabels.tier=b'), ...version('b', 'a') })
+    commit({ ...excuse('spec.selector.matchLabels.app=b'), ...version('b', 'b') })
+    commit({ ...config(), ...version('a', 'a') })
+    expect(await runCase()).toMatchObject({ status: 'failed' })
+  })
+
+  test('a suppression of lost data excuses only the change that adds or edits it', async () => {
+    const excuse = (reason: string) => config({}, { suppress: [{ cause: 'empty-disk', reason }] })
+    commit({ ...excuse('An earlier change'), ...web({ claim: 'a' }), 'k8s/claim.yaml': claim('a') })
+    write(web())
+    expect(await runCase()).toEqual({ status: 'failed', text: expect.stringContaining('give it a new reason') })
+    write(excuse('This change'))
+    expect(await runCase()).toMatchObject({ status: 'passed' })
+  })
+
+  test('a removed database of an operator is a warning, and a claim that moves to its configured path is none', async () => {
+    const database = object('postgresql.cnpg.io/v1', 'Cluster', { instances: 1 }, { name: 'db' })
+    const text = JSON.stringify(deployment({ claim: 'a' })).replace(
+      '"image"',
+      '"env":[{"name":"DIR","value":"/srv"}],"image"',
+    )
+    commit({ ...config(), 'k8s/web.yaml': text, 'k8s/rest.yaml': [claim('a'), database] })
+    write({ 'k8s/web.yaml': text.replace('"/data"', '"/srv"'), 'k8s/rest.yaml': claim('a') })
+    const warning = /^WARNING +Cluster\/default\/db .*\[deleted-data in upgrade]/m
+    expect(await runCase()).toEqual({ status: 'passed', text: expect.stringMatching(warning) })
+  })
+
   test('a changed Job that no tool manages is a warning, and hides no lost data', async () => {
     commit({ ...config(), ...web({ claim: 'a' }), 'k8s/rest.yaml': [claim('a'), job('migrate:1')] })
     write({ ...web({ claim: 'b' }), 'k8s/rest.yaml': [claim('b'), job('migrate:2')] })

@@ -205,6 +205,12 @@ describe('init --from', () => {
     expect((await project.init('--from', k3s())).out).toContain('lacks nothing')
   })
 
+  test('a host outside the namespaces of the real cluster is no mistake, unless it is named as a Service', async () => {
+    const project = new Project(directory, [createCaller('lists.to', 'db.data.svc', 'colector.observability'), SERVICE])
+    const { out } = await project.init('--manifests', project.manifests, '--from', k3s())
+    expect(out.match(/(?<=externalHosts: \[).*(?=])/g)).toEqual(['db.data.svc', 'colector.observability'])
+  })
+
   test('what the cluster lacks is a comment, and fails the first run until its line is enabled', async () => {
     const listeners = [{ name: 'http', port: 80, protocol: 'HTTP' }]
     const project = new Project(directory, [
@@ -323,5 +329,6 @@ describe('check.baseRef', () => {
     runGit(project.folder, ['init -b main'])
     expect((await project.initFromManifests()).out).toContain('tested as an upgrade from master')
     expect(parse(project.read(CONFIG)).check).toEqual({ baseRef: 'master' })
+    expect((await project.init()).out).toContain('lacks nothing')
   })
 })
