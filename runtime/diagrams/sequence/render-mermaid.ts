@@ -1,4 +1,5 @@
 /** Renders a sequence diagram as Mermaid text. */
+import { escapeMermaid } from '../escape.ts'
 import { isBanner, type SequenceDiagram, type SequenceMessage } from '../sequence.ts'
 import { wrapText } from '../text.ts'
 import { formatRowTime, getLaneTitle, listFootnotes, listGroupSpans } from './annotations.ts'
@@ -8,9 +9,7 @@ const MAX_LABEL_PX = 360
 /** Mermaid does not widen a note over several lanes, each of which is at least this wide in our smaller font. */
 const BANNER_PX_PER_LANE = 120
 
-/** Replaces the characters that would end a statement, or begin a comment, a directive or a tag, by entity codes. */
-const escapeText = (text: string): string =>
-  text.replaceAll(/\s/g, ' ').replaceAll(/[;#<>]|%(?=%)|\$(?=\$)/g, (character) => `#${character.charCodeAt(0)};`)
+const escapeText = (text: string): string => escapeMermaid(text, 'sequence')
 const formatText = (text: string, widthPx: number): string => wrapText(text, widthPx).map(escapeText).join('<br/>')
 
 export function renderSequenceMermaid(diagram: SequenceDiagram): string {

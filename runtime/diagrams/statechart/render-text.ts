@@ -1,4 +1,5 @@
 /** Renders a statechart view in the languages of other diagram tools. */
+import { escapeDot, escapeMermaid, escapePlantUml } from '../escape.ts'
 import { isTransientNode, type StatechartView, type StatechartViewEdge, type StatechartViewNode } from './view.ts'
 
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`)
@@ -71,7 +72,7 @@ function renderStateDiagram(view: StatechartView, escape: (text: string) => stri
     // Without emphasis, a heading and the lines below it read as one sentence.
     const body = node.kind === 'group' ? [] : node.body
     const title = body.length > 0 ? `<b>${name}</b>` : name
-    const declaration = `state "${[title, ...body.map(escape)].join(lineBreak)}" as ${alias}`
+    const declaration = `state "${[title, ...body.map((line) => escape(line))].join(lineBreak)}" as ${alias}`
     if (node.kind === 'group') return [`${declaration} {`, ...indent(renderLevel(node)), '}']
     return node.kind === 'final' ? [declaration, `${alias} --> [*]`] : [declaration]
   }
@@ -86,11 +87,9 @@ function renderStateDiagram(view: StatechartView, escape: (text: string) => stri
           `${from.kind === 'initial' ? '[*]' : getAlias(view, from.id)} --> ${getAlias(view, to.id)}${label && ` : ${escape(label)}`}`,
       ),
   ]
-  const notes = listNotes(view).map(escape)
+  const notes = listNotes(view).map((note) => escape(note))
   return [...renderLevel(undefined), ...(notes.length === 0 ? [] : ['note right of s0', ...indent(notes), 'end note'])]
 }
-
-const toOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ')
 
 /** Mermaid puts the branches of a state side by side, and then shrinks all text until the diagram fits the page. */
 const MERMAID_NARROW_SPACING = '%%{init: {"state": {"nodeSpacing": 15}}}%%'
@@ -100,19 +99,15 @@ const hasWideBranch = ({ nodes, edges }: StatechartView): boolean =>
   nodes.some(({ id }) => edges.filter(({ source }) => source === id).length > MAX_SPACIOUS_BRANCHES)
 
 function renderStatechartMermaid(view: StatechartView): string {
-  const escape = (text: string) =>
-    toOneLine(text).replaceAll(/[#;:"<>{}%]/g, (character) => `#${character.charCodeAt(0)};`)
   const direction = view.isSlide ? ['direction LR'] : []
   const spacing = hasWideBranch(view) ? [MERMAID_NARROW_SPACING] : []
-  const lines = [...spacing, ...direction, ...renderStateDiagram(view, escape, '<br>')]
+  const lines = [...spacing, ...direction, ...renderStateDiagram(view, escapeMermaid, '<br>')]
   return ['stateDiagram-v2', ...indent(lines), ''].join('\n')
 }
 
 function renderStatechartPlantUml(view: StatechartView): string {
-  const escape = (text: string) =>
-    toOneLine(text).replaceAll(/["<>\\%!]/g, (character) => `&#${character.charCodeAt(0)};`)
   const header = ['@startuml', 'hide empty description', ...(view.isSlide ? ['left to right direction'] : [])]
-  return [...header, ...renderStateDiagram(view, escape, '\\n'), '@enduml', ''].join('\n')
+  return [...header, ...renderStateDiagram(view, escapePlantUml, '\\n'), '@enduml', ''].join('\n')
 }
 
 const DOT_SHAPES: Partial<Record<StatechartViewNode['kind'], string>> = {
@@ -124,7 +119,7 @@ const DOT_SHAPES: Partial<Record<StatechartViewNode['kind'], string>> = {
 }
 
 function renderStatechartDot(view: StatechartView): string {
-  const quote = (lines: readonly string[]) => JSON.stringify(lines.join('\n'))
+  const quote = (lines: readonly string[]) => `"${lines.map(escapeDot).join('\\n')}"`
   const renderNode = (node: StatechartViewNode): string[] => {
     const { id, kind, title, body, isRegion } = node
     const font = isTransientNode(node) ? ' fontname="Helvetica-Oblique"' : ''
