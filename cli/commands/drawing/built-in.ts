@@ -16,13 +16,14 @@ import { findLifecycleMachine } from '#runtime/inspection/lifecycle/machines'
 import { InvalidInputError } from '../../common/errors.ts'
 import { toConfiguredOptions } from '../../input/cluster-options.ts'
 import { getConfiguredProfile } from '../../input/config.ts'
-import { writeOutputFile } from '../../output/files.ts'
+import { filterDocument } from '../../output/filter.ts'
 import { assertSafeOutputs } from '../../output/overwrite.ts'
 import { renderComponentHtml, renderStatechartReference } from '../../output/statechart-pages.ts'
 import { printErrorLine } from '../../output/terminal.ts'
 import { loadMachine } from '../../testing/test-files/machine.ts'
 import { type DrawFlags, EXTENSIONS_BY_FORMAT, type Format, type TextFormat, toPage, toTextFormat } from './flags.ts'
-import { drawMachineWithFlags, writePages } from './pages.ts'
+import { type PictureFiles, renderFiles } from './output.ts'
+import { drawMachineWithFlags } from './pages.ts'
 
 const KINDS_WITH_PHASES = ['Pod', 'PersistentVolume', 'PersistentVolumeClaim', 'Namespace']
 
@@ -31,20 +32,23 @@ export function drawComponent(name: string, format: TextFormat, flags: DrawFlags
   return drawStatechart(name, toPage(flags, format))
 }
 
-export async function drawAllMachines(format: Format, flags: DrawFlags): Promise<void> {
+export async function drawAllMachines(format: Format, flags: DrawFlags): Promise<PictureFiles> {
   const { out } = flags
   if (out === undefined) throw new InvalidInputError('--all needs --out FOLDER')
   const queues = listInstances(WORK_QUEUE).map(({ machine }) => machine)
   const distinct = [...machines.filter((machine) => !queues.includes(machine)), createGenericMachine(WORK_QUEUE)]
   for (const { id } of distinct) assertSafeOutputs({ out: join(out, id + EXTENSIONS_BY_FORMAT[format]) })
+  const files: PictureFiles = new Map()
   if (flags.pages)
     for (const [name, content] of await renderStatechartReference())
-      writeOutputFile(join(out, name), content, name.endsWith('.svg') ? 'xml' : 'text')
+      files.set(join(out, name), filterDocument(content, name.endsWith('.svg') ? 'xml' : 'text'))
   else
     for (const machine of distinct) {
       const drawing = await drawMachineWithFlags(machine, toTextFormat(format), flags)
-      await writePages(drawing, format, join(out, machine.id + EXTENSIONS_BY_FORMAT[format]))
+      const path = join(out, machine.id + EXTENSIONS_BY_FORMAT[format])
+      for (const [file, content] of await renderFiles(drawing, format, path)) files.set(file, content)
     }
+  return files
 }
 
 export async function findBuiltInMachine(name: string, flags: DrawFlags): Promise<AnyStateMachine> {

@@ -93,7 +93,11 @@ export const defineCommand = (beforeConfig: CommandHook) =>
         'the file format (default: from the extension of --out, or else svg). html gives one page with all slides, or with all diagrams of a component or machine. png needs the package @resvg/resvg-js',
       ).choices(FORMATS),
     )
-    .option('--out <path>', 'the output file, or with --all a folder (default: standard output)')
+    .option(
+      '--out <path>',
+      'the output file, or with --all a folder (default: standard output). In a Markdown file, only the picture below the line <!-- orrery draw ARGUMENTS --> is written',
+    )
+    .option('--check', 'write nothing, and exit with 1 if the picture in the file of --out is out of date')
     .optionsGroup(HELP_TOPICS.drawing.heading)
     .option('--all', 'draw every built-in state machine, into the folder of --out')
     .addOption(
@@ -131,5 +135,5 @@ export const toPage = ({ slide, theme }: DrawFlags, format: TextFormat) => ({
   format: format as 'svg',
   onWarning: (text: string) => printErrorLine(`warning: ${text}`),
 })
-/** A PNG is drawn as SVG, which `writePages` converts. */
+/** A PNG is drawn as SVG, which `renderFiles` converts. */
 export const toTextFormat = (format: Format): TextFormat => (format === 'png' ? 'svg' : format)
