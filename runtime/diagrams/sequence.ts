@@ -13,9 +13,10 @@ export interface SequenceMessage {
   readonly sublabel?: string
   /**
    * A `watch` is the recorded delivery of a watch event, and is dashed. The other kinds span all lanes: a `wait` marks
-   * a time in which nothing is drawn, and a `fold` stands for the rows in `folded`.
+   * a time in which nothing is drawn, and a `fold` stands for the rows in `folded`. A `cursor` marks the moment that
+   * the inspector showed when the picture was saved.
    */
-  readonly kind?: 'command' | 'fault' | 'recovery' | 'note' | 'skip' | 'watch' | 'wait' | 'fold'
+  readonly kind?: 'command' | 'fault' | 'recovery' | 'note' | 'skip' | 'watch' | 'wait' | 'fold' | 'cursor'
   readonly isFailure?: boolean
   /** @internal Set for the last of many like messages, which is drawn only because no other follows it. */
   readonly isLastOfRoutine?: true

@@ -1,5 +1,5 @@
 /** What a sequence diagram shows while a viewer's cursor is at one step of the run. */
-import type { SequenceMessage } from '../sequence.ts'
+import type { SequenceDiagram, SequenceMessage } from '../sequence.ts'
 
 interface SequenceCursor {
   /** The rows to draw. The fold that the cursor is in is followed by its rows. */
@@ -14,6 +14,15 @@ interface SequenceCursor {
 /** Lists the rows at which the cursor can stop. */
 const listStops = (rows: readonly SequenceMessage[]): SequenceMessage[] =>
   rows.flatMap((row) => (row.folded ? listStops(row.folded) : row)).filter(({ kind }) => kind !== 'wait')
+
+/** Adds a banner below the last row that has begun by the cursor's step, for a picture that is saved. */
+export function markCursor(diagram: SequenceDiagram, step: number, atMs: number): SequenceDiagram {
+  const { messages, lanes } = diagram
+  const hasBegun = (row: SequenceMessage): boolean => listStops([row]).some((stop) => stop.step <= step)
+  const lane = lanes[0] ?? ''
+  const banner = { kind: 'cursor', step, atMs, from: lane, to: lane, label: 'The moment shown' } as const
+  return { ...diagram, messages: messages.toSpliced(messages.findLastIndex(hasBegun) + 1, 0, banner) }
+}
 
 export function placeCursor(messages: readonly SequenceMessage[], step: number): SequenceCursor {
   const stops = listStops(messages).sort((a, b) => a.step - b.step)

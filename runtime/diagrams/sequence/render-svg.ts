@@ -84,7 +84,7 @@ function renderRows(rows: readonly SequenceMessage[], columns: Columns, options:
   let previousTime = ''
   for (const row of rows) {
     const { svg, y, bottom } = renderRow(row, columns, top)
-    const isCurrent = row === options.currentRow
+    const isCurrent = row === options.currentRow || row.kind === 'cursor'
     const time = columns.formatTime(row)
     const showsTime = time !== '' && (time !== previousTime || isCurrent)
     const timeCorner = { x: columns.left - MARGIN_PX - measureText(time), y: y - LINE_HEIGHT_PX / 2 }

@@ -61,11 +61,11 @@ export interface TimelineSection {
   readonly lanes: readonly TimelineLane[]
 }
 
-/** An instant, drawn as a line across all sections. */
+/** An instant, drawn as a line across all sections. A `cursor` is the moment that the inspector shows. */
 export interface TimelineMark {
   readonly atMs: number
   readonly step: number
-  readonly kind: 'command' | 'fault' | 'recovery' | 'failure' | 'warning' | 'note'
+  readonly kind: 'command' | 'fault' | 'recovery' | 'failure' | 'warning' | 'note' | 'cursor'
   readonly label: string
 }
 

@@ -91,7 +91,8 @@ test('the whole sequence is saved, and one that is too long for a PNG says so', 
   ).length
   expect(rowCount).toBeGreaterThan(300)
   const svg = await saveSvg(page, 'sequence')
-  expect(svg.match(/data-step=/g)).toHaveLength(rowCount)
+  expect(svg.match(/data-step=/g)).toHaveLength(rowCount + 1)
+  expect(svg).toContain('The moment shown')
 
   await page.evaluate(`void (navigator.clipboard.writeText = () => Promise.reject(new Error('denied')))`)
   expect(String(await save(page, 'sequence', 'Copy as Mermaid'))).toMatch(/^sequenceDiagram\n.*kube-apiserver/s)
@@ -117,6 +118,9 @@ test('the Map is saved with what is scrolled out of sight, and the timeline with
 
   const timeline = await saveSvg(page, 'timeline')
   for (const text of ['kubelet', 'web', 'web-A1', 'web-B6']) expect(timeline).toContain(`>${text}<`)
+  expect(timeline).toMatch(
+    new RegExp(`class="cursor taken" data-step="${trace.steps.length - 1}".*>The moment shown: `),
+  )
 
   // A phone's limit on the area of a canvas shows only in that nothing is drawn.
   await page.evaluate('void (CanvasRenderingContext2D.prototype.drawImage = () => {})')

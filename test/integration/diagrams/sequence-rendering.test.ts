@@ -1,7 +1,7 @@
 /** Renders hand-written sequence diagrams in each format. */
 import { expect, test } from 'vitest'
 import type { SequenceDiagram, SequenceMessage } from '#runtime/diagrams/sequence'
-import { placeCursor } from '#runtime/diagrams/sequence/cursor'
+import { markCursor, placeCursor } from '#runtime/diagrams/sequence/cursor'
 import { renderSequenceMermaid } from '#runtime/diagrams/sequence/render-mermaid'
 import { renderSequencePane } from '#runtime/diagrams/sequence/render-pane'
 import { renderSequenceSvg } from '#runtime/diagrams/sequence/render-svg'
@@ -119,6 +119,18 @@ test.each([
   const isOpen = folded.every((row) => rows.includes(row))
   expect({ current: currentRow?.step, isOpen, ...neighbours }).toEqual(expected)
   expect(rows).toContain(currentRow)
+})
+
+test.each([
+  [0, 'apply'],
+  [49, 'reject'],
+  [52, 'again for web-A2'],
+  [99, 'done'],
+])('a picture that is saved at step %i marks the moment below "%s"', (step, label) => {
+  const marked = markCursor(diagram, step, 7_000)
+  expect(marked.messages[marked.messages.findIndex(({ kind }) => kind === 'cursor') - 1]?.label).toBe(label)
+  expect(renderSequenceSvg(marked)).toMatch(/class="taken active".*>The moment shown</)
+  expect(renderSequenceMermaid(marked)).toContain('Note over p0,p3: 2s The moment shown')
 })
 
 test('a low pane keeps at least three words of a detail that it cuts, or else none', () => {

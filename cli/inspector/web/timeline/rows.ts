@@ -1,5 +1,6 @@
 /** Chooses the rows of the Timeline pane. */
 
+import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { TimelineDiagram, TimelineLane } from '#runtime/diagrams/timeline/types'
 import { createActorLane, listComponentLanes } from '#runtime/inspection/pictures/component-lanes'
 import { listNodeLanes } from '#runtime/inspection/pictures/object-lanes'
@@ -59,8 +60,8 @@ export function listRows(
   return rows.filter(({ segments }) => segments.length > 0)
 }
 
-/** Returns the timeline that `orrery draw` gives, with those of the pane's rows that it lacks. */
-export function createSavedTimeline(trace: ClusterTrace, rows: readonly LaneRow[]): TimelineDiagram {
+/** Returns the timeline that `orrery draw` gives, with those of the pane's rows that it lacks, and the cursor. */
+export function createSavedTimeline(trace: ClusterTrace, rows: readonly LaneRow[], step: number): TimelineDiagram {
   const diagram = selectTimeline(trace)
   const drawnActors = new Set(diagram.sections.flatMap(({ lanes }) => lanes.map(({ actor }) => actor)))
   const added = [
@@ -68,5 +69,7 @@ export function createSavedTimeline(trace: ClusterTrace, rows: readonly LaneRow[
     { title: 'Workloads', plots: [], lanes: rows.filter(({ pods }) => pods !== undefined) },
   ]
   const sections = [...added.filter(({ lanes }) => lanes.length > 0), ...diagram.sections]
-  return shortenTimelineNames(trace, { ...diagram, sections })
+  const atMs = trace.getTimeMs(step)
+  const cursor = { kind: 'cursor', step, atMs, label: `The moment shown: ${formatSimulatedTime(atMs)}` } as const
+  return shortenTimelineNames(trace, { ...diagram, sections, marks: [...diagram.marks, cursor] })
 }

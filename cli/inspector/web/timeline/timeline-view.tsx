@@ -149,7 +149,7 @@ function Scrubber({ trace, step, selection, select, config, isLesson }: PageProp
       onPointerDown={startDrag}
       onPointerMove={(event) => event.currentTarget.hasPointerCapture(event.pointerId) && seek(findStep(event))}
     >
-      <SavePicture kind="timeline" drawSvg={() => renderTimelineSvg(createSavedTimeline(trace, rows))} />
+      <SavePicture kind="timeline" drawSvg={() => renderTimelineSvg(createSavedTimeline(trace, rows, step))} />
       <div
         class="lane-axis"
         role="slider"
