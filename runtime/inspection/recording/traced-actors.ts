@@ -22,11 +22,15 @@ export function addOpenStreams(actors: readonly TracedActor[], { streams: openSt
   })
 }
 
-/** An actor belongs to its program, except that each controller of the controller manager is its own component. */
+/**
+ * An actor belongs to its program. Each controller of the controller manager is its own component, though, and so are
+ * the cloud's load balancers, which run in the process of its API.
+ */
 export function getComponentName(address: string, process: string, parent: TracedActor | undefined): string {
   const [program = ''] = process.split('/')
-  if (program !== 'kube-controller-manager') return program
   const [role = '', , client = ''] = address.split('/')
+  if (role === 'cloud-load-balancer') return role
+  if (program !== 'kube-controller-manager') return program
   if (role === 'api-client') return client
   if (address === process || role === 'leader-elector' || isPlumbing(role)) return program
   return parent === undefined || parent.component === program ? role : parent.component

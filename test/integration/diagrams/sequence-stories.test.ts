@@ -192,7 +192,7 @@ test('no fold hides the eviction that succeeds after its refusals, or the return
   expect(rows.join('\n')).toMatch(
     /(web-A\d): evict rejected.*: evict Pod \1\n[^\n]*delete Pod \1 [^\n]*\nfold [^\n]*\(this time for \1, web-A5\)/s,
   )
-  expect(rows.at(-1)).toContain('Deployment web: 2/2 ready')
+  expect(rows.at(-1)).toContain('report Deployment web as 2/2 ready')
 })
 
 test('a fold of similar steps says that a failure among them does not recur', () => {
@@ -553,7 +553,7 @@ test.each([
 test('the last count of a workload is its outcome, also where an earlier count caused a decision', () => {
   const trace = record({ given: web(2), steps: [['set image deployment/web web=nginx:1.27', '30s']] })
   const rows = openFolds(selectSequence(trace).messages)
-  expect(rows.findLast(({ label }) => /^ReplicaSet web-B: .*ready/.test(label))?.label).toMatch(/2\/2 ready$/)
+  expect(rows.findLast(({ label }) => /^report ReplicaSet web-B as .*ready/.test(label))?.label).toMatch(/2\/2 ready$/)
   const start = tell({ steps: [[[web(4), budget], '20s']] })
   expect(start.match(/\d\/4 ready/g)?.at(-1) ?? '4/4 ready').toBe('4/4 ready')
 })
@@ -778,7 +778,7 @@ test('the row of a stalled rollout says whose pods it counts', () => {
     given: { ...web(2), spec: { ...web(2).spec, progressDeadlineSeconds: 20 } },
     steps: [['set image deployment/web web=registry.invalid/web:2', '30s']],
   })
-  expect(story).toContain('has timed out progressing. Deployment web has 2/2 ready pods')
+  expect(story).toContain('has timed out progressing. Deployment web reports 2/2 ready pods')
 })
 
 test('the growing back-offs of a crash loop are in one fold, which gives the last of them', () => {

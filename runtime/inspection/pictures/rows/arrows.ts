@@ -195,7 +195,7 @@ function describeResult(trace: ClusterTrace, event: SequenceEvent): string | und
   if (event.isEviction && event.isSideEffect) return `${formatName(trace, event)} evicted`
   if (event.readyCount === undefined) return undefined
   if (isAboutSlice(event)) return `${event.label} ${formatName(trace, event)}`
-  return `${formatObjects(trace, [event])} at ${event.label}`
+  return `${formatObjects(trace, [event])} reported as ${event.label}`
 }
 
 export const isAboutContainer = ({ topic }: SequenceEvent): boolean => CONTAINER_TOPICS.has(topic)

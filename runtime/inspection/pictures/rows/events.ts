@@ -10,7 +10,7 @@ import type { Change } from '../../changes/types.ts'
 import { memoizeByTrace } from '../../trace/memoize.ts'
 import type { ClusterTrace, TracedActivity } from '../../trace/trace.ts'
 import { markFailure } from './failures.ts'
-import { LOAD_BALANCER_LANE, USER_LANES } from './lanes.ts'
+import { USER_LANES } from './lanes.ts'
 import { WORD } from './names.ts'
 import { getName } from './subjects.ts'
 import type { SequenceEvent } from './types.ts'
@@ -64,12 +64,6 @@ function resolveKey(trace: ClusterTrace, { key, reconciled }: Pick<TracedActivit
   return `${resource?.name ?? kind}/${namespace}/${name}`
 }
 
-/** The lanes of the activities that do not belong to the component of their step. */
-const ACTIVITY_LANES: Partial<Record<TracedActivity['type'], string>> = {
-  signal: 'kubelet',
-  'health-check': LOAD_BALANCER_LANE,
-}
-
 function toEvent(trace: ClusterTrace, { type, detail, ...activity }: TracedActivity, id: number): SequenceEvent {
   const { step, label } = activity
   const key = resolveKey(trace, activity)
@@ -83,7 +77,8 @@ function toEvent(trace: ClusterTrace, { type, detail, ...activity }: TracedActiv
     topic: type,
     atMs,
     decisionStep: step,
-    component: ACTIVITY_LANES[type] ?? component,
+    // A container receives a signal, but the kubelet has decided to send it.
+    component: type === 'signal' ? 'kubelet' : component,
     host,
     objectName: formatObjectKey(trace, key),
     sentence: label,

@@ -28,6 +28,8 @@ const listSteps = (trace: ClusterTrace, machine: string): number[] =>
 function getLane(trace: ClusterTrace, actor: number): string {
   const { component, host, process = '', firstStep = 0 } = trace.actors[actor] ?? {}
   if (component === 'traffic') return CLIENT_LANE
+  // The rows of its health checks are in this lane too.
+  if (component === 'cloud-load-balancer') return component
   const pod = component === 'container' ? findPodKey(trace, process, firstStep) : undefined
   return pod === undefined ? `${component}/${host}` : `pod/${pod.split('/')[2]}`
 }

@@ -8,8 +8,6 @@ import type { ClusterTrace } from '../../trace/trace.ts'
 export const API_SERVER = 'kube-apiserver'
 export const CLIENT_LANE = 'client'
 export const CONTAINER_LANE = 'container'
-/** Its actors run in the cloud's process, but do not act for the cloud's API. */
-export const LOAD_BALANCER_LANE = 'cloud-load-balancer'
 export const OUTSIDE_LANE = 'outside'
 export const NODE_COMPONENTS = [
   'kube-proxy',

@@ -80,6 +80,9 @@ function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
   if (isLabelVerb) return { label: `${label} ${objects}`, details }
   const showsTrend = first.readyCount !== undefined && (group.length > 1 || !isAboutWorkload(first))
   let predicate = showsTrend ? formatCounts(group) : label
+  // A status lags behind the pods, so its count is only what the writer believes.
+  if (first.readyCount !== undefined && !isAboutSlice(first))
+    return { label: `report ${objects} as ${predicate}`, details }
   if (first.taints !== undefined && !first.isUserEdit) predicate = describeTaints(trace, first)
   return { label: describeClaimUpdate(trace, first) ?? `${formatSubject(trace, group)}: ${predicate}`, details }
 }
@@ -298,7 +301,7 @@ function listCircumstances(trace: ClusterTrace, event: SequenceEvent): Sentence[
     const { spec, status } = object as ReplicaSet
     // The message of the condition names a ReplicaSet, whose count this is not.
     const workload = formatObjects(trace, [event])
-    return status?.readyReplicas ? [`${workload} has ${status.readyReplicas}/${spec.replicas} ready pods`] : []
+    return status?.readyReplicas ? [`${workload} reports ${status.readyReplicas}/${spec.replicas} ready pods`] : []
   }
   if (!isAboutLease(event)) return []
   // The identity of a Kubernetes component is its host and a UUID.

@@ -46,9 +46,9 @@ test('a Deployment of three replicas is drawn as its changes, with the replicas 
       "kubelet: start web-A1, web-A2, web-A3 on node-1, node-2, node-3",
       "kubelet: web-A1, web-A2, web-A3: Ready=True",
       "watch: watch: Pod web-A2 modified",
-      "replicaset-controller: ReplicaSet web-A: 0/3 → 3/3 ready",
+      "replicaset-controller: report ReplicaSet web-A as 0/3 → 3/3 ready",
       "watch: watch: ReplicaSet web-A modified",
-      "deployment-controller: Deployment web: 0/3 → 3/3 ready Available=True",
+      "deployment-controller: report Deployment web as 0/3 → 3/3 ready Available=True",
     ]
   `)
 })
@@ -60,8 +60,8 @@ test('the diagram of an object starts at the fault behind its changes', { tags: 
       "wait: 53s later: the first check after the node's grace period (50s without a heartbeat)",
       "node-lifecycle-controller: Node node-2: Ready=Unknown no heartbeat for 50s",
       "node-lifecycle-controller: web-A2: Ready=False",
-      "replicaset-controller: ReplicaSet web-A: 2/3 ready",
-      "deployment-controller: Deployment web: 2/3 ready Available=False: MinimumReplicasUnavailable",
+      "replicaset-controller: report ReplicaSet web-A as 2/3 ready",
+      "deployment-controller: report Deployment web as 2/3 ready Available=False: MinimumReplicasUnavailable",
     ]
   `)
   expect(drawSequence(trace, { object, format: 'mermaid' })).toMatch(/Note over p0,p\d: \S+ node-2 lost power/)
