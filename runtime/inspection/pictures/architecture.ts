@@ -3,19 +3,18 @@
 import { groupBy } from '#actor-model/base/collections'
 import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import { EXTERNAL_SYSTEMS_HOST } from '#protocol/external-system'
-import { ROUTER_ADDRESS } from '#protocol/router'
 import { type StatechartView, type StatechartViewNode, shorten } from '#runtime/diagrams/statechart/view'
 import { formatVersionSuffix } from '../application/pod-versions.ts'
 import { applyRunFilter, getUntilMs, type RunFilter } from '../changes/run-filter.ts'
-import { getBoxAddress, getProgram, HIDDEN_PROGRAMS } from '../summaries/processes.ts'
+import { compareNumberedNames, getBoxAddress, HIDDEN_PROGRAMS } from '../summaries/processes.ts'
 import type { ClusterTrace, TracedActor, TraceStep } from '../trace/trace.ts'
+import { CONTAINER, listActorReplicas, listAddonPods, type Replica } from './architecture-programs.ts'
 import { listPodLanes } from './object-lanes.ts'
 
 /** The infrastructure around a cluster is drawn only if a run uses it. */
 const INFRASTRUCTURE = new Set(['router', 'storage', 'netfilter', 'log-store'])
 const CONTROL_PLANE = 'Control plane'
 const API_SERVER = 'kube-apiserver'
-const CONTAINER = 'container'
 const MAX_NODE_FRAMES = 3
 const MAX_LISTED_HOSTS = 3
 const MAX_LISTED_PODS = 6
@@ -45,12 +44,6 @@ function classifyMessage({ label, isRequest }: Message, receiver: string): strin
   return label.startsWith('probe.') ? 'probes' : ''
 }
 
-/** A program on a host. */
-interface Replica {
-  readonly program: string
-  readonly host: string
-}
-
 interface Link {
   readonly client: Replica
   readonly server: Replica
@@ -64,14 +57,6 @@ interface Frame {
   readonly hosts: readonly string[]
 }
 
-/** The only other actors in the router's process are kindnet's policy agent and its reflectors. */
-const isInPolicyAgent = ({ address, process }: TracedActor): boolean =>
-  process === ROUTER_ADDRESS && address !== process
-
-const toReplica = (actor: TracedActor): Replica => ({
-  program: isInPolicyAgent(actor) ? 'kindnet policy agent' : getProgram(getBoxAddress(actor)),
-  host: actor.host,
-})
 const listHosts = (replicas: readonly Replica[]): string[] => [...new Set(replicas.map(({ host }) => host))]
 const formatHosts = (hosts: readonly string[]): string =>
   hosts.length > MAX_LISTED_HOSTS ? `${hosts.length} hosts` : hosts.join(', ')
@@ -83,19 +68,20 @@ const getProgramTitle = ({ topologies }: ClusterTrace, program: string): string 
 const isInUserController = (actor: TracedActor): boolean => getBoxAddress(actor) !== actor.process
 
 /** A component is a user's controller or a program that a host's init system runs, whether or not it did anything. */
-const listComponents = ({ actors }: ClusterTrace): Replica[] =>
-  actors
-    .filter(({ parent, address, process }) => address === process && actors[parent]?.machine === 'unit')
-    .concat(actors.filter(isInUserController))
-    .map(toReplica)
-    .filter(
-      ({ program, host }) =>
-        !HIDDEN_PROGRAMS.has(program) && !INFRASTRUCTURE.has(program) && host !== EXTERNAL_SYSTEMS_HOST,
-    )
+function listComponents(trace: ClusterTrace): Replica[] {
+  const isService = ({ parent, address, process }: TracedActor): boolean =>
+    address === process && trace.actors[parent]?.machine === 'unit'
+  const select = (matches: (actor: TracedActor) => boolean): Replica[] =>
+    listActorReplicas(trace).filter((_, id) => matches(trace.actors[id] as TracedActor))
+  return [...select(isService), ...select(isInUserController)].filter(
+    ({ program, host }) =>
+      !HIDDEN_PROGRAMS.has(program) && !INFRASTRUCTURE.has(program) && host !== EXTERNAL_SYSTEMS_HOST,
+  )
+}
 
 function listLinks(trace: ClusterTrace, filter: RunFilter, components: readonly Replica[]): Link[] {
   const { key, hasActor, hasStep } = applyRunFilter(trace, filter)
-  const replicas = trace.actors.map(toReplica)
+  const replicas = listActorReplicas(trace)
   const openStreams = trace.actors.flatMap(({ streams = [] }, sender) =>
     streams.map(([server, label]): Message => ({ sender, actor: trace.findActor(server, 0), label, isRequest: true })),
   )
@@ -130,9 +116,7 @@ function listLinks(trace: ClusterTrace, filter: RunFilter, components: readonly 
 /** The control plane comes first. The last frame has all the nodes that remain. */
 function listFrames(trace: ClusterTrace, shownHosts: readonly string[], maxNodeFrames: number): Frame[] {
   const findHosts = (name: string) =>
-    listHosts(trace.actors.map(toReplica).filter(({ program }) => program === name)).sort(
-      (a, b) => a.length - b.length || Number(a > b) - Number(a < b),
-    )
+    listHosts(listActorReplicas(trace).filter(({ program }) => program === name)).sort(compareNumberedNames)
   const controlPlane = findHosts(API_SERVER)
   const nodes = findHosts('kubelet').filter((host) => !controlPlane.includes(host) && shownHosts.includes(host))
   const nodeFrames = groupBy(nodes, (host) => Math.min(nodes.indexOf(host), maxNodeFrames - 1)).map((hosts) => ({
@@ -146,20 +130,21 @@ function listFrames(trace: ClusterTrace, shownHosts: readonly string[], maxNodeF
   ]
 }
 
-/** Lists the application's pods that are on a node at the end of the time range. */
+/** Lists the pods that are on a node at the end of the time range, each with the program of its box. */
 function listPods(trace: ClusterTrace, filter: RunFilter) {
   const { hasObject } = applyRunFilter(trace, { object: filter.object, namespace: filter.namespace })
   const toMs = getUntilMs(filter)
-  return listPodLanes(trace).flatMap(({ label, detail: host, object, isAddon, segments }) => {
+  const addons = new Map<string | undefined, string>(listAddonPods(trace).map(({ key, program }) => [key, program]))
+  return listPodLanes(trace).flatMap(({ label, detail: host, object, segments }) => {
     const state = segments.find(({ startMs, endMs }) => startMs <= toMs && toMs <= endMs)
-    if (state === undefined || host === undefined || isAddon || !hasObject(object)) return []
-    return { program: CONTAINER, host, label: label + formatVersionSuffix(state.version) }
+    if (state === undefined || host === undefined || !hasObject(object)) return []
+    return { program: addons.get(object) ?? CONTAINER, host, label: label + formatVersionSuffix(state.version) }
   })
 }
 
 /**
- * Returns the control plane and then the nodes, with a box for each program and for each node's pods, and an arrow
- * from each client to each server that it used.
+ * Returns the control plane and then the nodes, with a box for each program, each add-on and each node's other pods,
+ * and an arrow from each client to each server that it used.
  *
  * @param isSlide Saves room: all nodes share one frame, and their pods are only counted.
  */
@@ -170,8 +155,7 @@ export function createArchitectureView(trace: ClusterTrace, filter: RunFilter = 
   const pods = listPods(trace, filter)
   // A pod that started before the trace has no request that would join it to its runtime.
   for (const client of components.filter(({ program }) => isContainerRuntimeName(program))) {
-    const server = pods.find(({ host }) => host === client.host)
-    if (server !== undefined) links.push({ client, server, label: 'runs' })
+    for (const server of pods.filter(({ host }) => host === client.host)) links.push({ client, server, label: 'runs' })
   }
   const replicas = [...components, ...links.flatMap(({ client, server }) => [client, server])]
   const frames = listFrames(trace, listHosts(replicas), isSlide ? 1 : MAX_NODE_FRAMES)

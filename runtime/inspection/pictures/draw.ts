@@ -5,6 +5,7 @@ import { checkArguments } from '#actor-model/options/arguments'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { openObject, optionsObjectSchema, stringSchema } from '#actor-model/options/schema'
 import { getWorkingActor, resolveComponentName } from '#runtime/cluster-state/names/component-name'
+import { renderArchitectureMermaid } from '#runtime/diagrams/architecture-mermaid'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { renderSequenceMermaid } from '#runtime/diagrams/sequence/render-mermaid'
 import { renderSequenceSvg } from '#runtime/diagrams/sequence/render-svg'
@@ -165,7 +166,7 @@ export function drawTimeline<Slide extends boolean | undefined = undefined>(
 /** The options of `drawArchitecture`. */
 export interface DrawArchitectureOptions<Slide = boolean | undefined> extends RunFilter, PageOptions<Slide> {
   /** The output format. Default `'svg'`. `'html'` needs the option `slide`. */
-  readonly format?: 'svg' | 'html' | undefined
+  readonly format?: 'svg' | 'mermaid' | 'html' | undefined
 }
 
 /**
@@ -186,6 +187,7 @@ export async function drawArchitecture<Slide extends boolean | undefined = undef
     const range = hasTimeRange(options) ? ` in this time range (${formatRunTimes(trace)})` : ''
     throw new DiagramOptionsError(`the filter matches no request between components${range}`)
   }
+  if (options.format === 'mermaid') return renderArchitectureMermaid(view) as Drawing<Slide>
   if (!options.slide) return renderStatechartSvg(await layoutStatechartView(view), options) as Drawing<Slide>
   const figures = (await layoutViewSlides(view)).map((layout) => toStatechartFigure(layout))
   return renderSlides(figures, options)
