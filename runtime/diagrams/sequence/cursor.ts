@@ -1,6 +1,9 @@
 /** What a sequence diagram shows while a viewer's cursor is at one step of the run. */
 import type { SequenceDiagram, SequenceMessage } from '../sequence.ts'
 
+/** A wait is given in whole seconds. */
+const WAIT_PRECISION_MS = 1_000
+
 interface SequenceCursor {
   /** The rows to draw. The fold that the cursor is in is followed by its rows. */
   readonly rows: readonly SequenceMessage[]
@@ -19,9 +22,14 @@ const listStops = (rows: readonly SequenceMessage[]): SequenceMessage[] =>
 export function markCursor(diagram: SequenceDiagram, step: number, atMs: number): SequenceDiagram {
   const { messages, lanes } = diagram
   const hasBegun = (row: SequenceMessage): boolean => listStops([row]).some((stop) => stop.step <= step)
+  const index = messages.findLastIndex(hasBegun)
+  const latestMs = listStops(messages.slice(index, index + 1)).at(-1)?.atMs ?? atMs
+  // Directly above "48s later", the banner would seem to be the start of that wait.
+  const isInWait = messages[index + 1]?.kind === 'wait' && atMs - latestMs >= WAIT_PRECISION_MS
+  const label = isInWait ? 'The moment shown, during the wait above' : 'The moment shown'
   const lane = lanes[0] ?? ''
-  const banner = { kind: 'cursor', step, atMs, from: lane, to: lane, label: 'The moment shown' } as const
-  return { ...diagram, messages: messages.toSpliced(messages.findLastIndex(hasBegun) + 1, 0, banner) }
+  const banner = { kind: 'cursor', step, atMs, from: lane, to: lane, label } as const
+  return { ...diagram, messages: messages.toSpliced(index + (isInWait ? 2 : 1), 0, banner) }
 }
 
 export function placeCursor(messages: readonly SequenceMessage[], step: number): SequenceCursor {

@@ -122,15 +122,16 @@ test.each([
 })
 
 test.each([
-  [0, 'apply'],
-  [49, 'reject'],
-  [52, 'again for web-A2'],
-  [99, 'done'],
-])('a picture that is saved at step %i marks the moment below "%s"', (step, label) => {
-  const marked = markCursor(diagram, step, 7_000)
+  [0, 5_000, 'apply'],
+  [4, 5_400, 'reject'],
+  [49, 9_900, '5s later'],
+  [52, 10_200, 'again for web-A2'],
+  [99, 20_000, 'done'],
+])('a picture that is saved at step %i and %i ms marks the moment below "%s"', (step, atMs, label) => {
+  const marked = markCursor(diagram, step, atMs)
   expect(marked.messages[marked.messages.findIndex(({ kind }) => kind === 'cursor') - 1]?.label).toBe(label)
-  expect(renderSequenceSvg(marked)).toMatch(/class="taken active".*>The moment shown</)
-  expect(renderSequenceMermaid(marked)).toContain('Note over p0,p3: 2s The moment shown')
+  expect(renderSequenceSvg(marked)).toMatch(/class="taken active".*>The moment shown/)
+  expect(renderSequenceMermaid(marked)).toContain(`Note over p0,p3: ${(atMs - 5_000) / 1_000}s The moment shown`)
 })
 
 test('a low pane keeps at least three words of a detail that it cuts, or else none', () => {
