@@ -64,7 +64,8 @@ export async function loadOverlay(inputs: readonly string[], machine: AnyStateMa
 
 /** Runs the manifests, scenario, model or recording, and returns the trace of that run. */
 async function loadTrace(inputs: readonly string[], flags: DrawFlags): Promise<ClusterTrace> {
-  const chunk = await runInputAndRecordTrace(inputs, toClusterOptions(flags), flags, {
+  const inputFlags = { ...flags, imitatesTestRunner: flags.config === undefined }
+  const chunk = await runInputAndRecordTrace(inputs, toClusterOptions(flags), inputFlags, {
     warnsAboutFailure: true,
     assumes: 'everything',
   })

@@ -28,6 +28,8 @@ export interface LoadedScenario
   readonly file: string
   /** Whether the file imports vitest or `node:test`. The CLI skips the hooks and ordinary tests of such a file. */
   readonly usesFramework?: boolean
+  /** Whether the file declares tests for vitest or `node:test`, and does not only export scenarios. */
+  readonly isInTestFile?: boolean
   /** The names of the file's tests that the CLI does not run. */
   readonly otherTests?: readonly string[]
   /** The names of the options of `scenarioTest` that the command does not apply. */
@@ -44,6 +46,12 @@ export type LoadedModel = LoadedScenario & { readonly model: NonNullable<LoadedS
 
 export const isLoadedModel = (test: LoadedScenario | undefined): test is LoadedModel => test?.model !== undefined
 
+interface LoadFlags extends InputFlags, ConfigFlag {
+  readonly operator?: string | undefined
+  /** Whether a file of vitest or `node:test` gets nothing from the config file, as under its runner. */
+  readonly imitatesTestRunner?: boolean
+}
+
 /**
  * Loads the files. If neither they nor a scenario name any manifests, those of the config file are loaded.
  *
@@ -52,20 +60,21 @@ export const isLoadedModel = (test: LoadedScenario | undefined): test is LoadedM
 export async function loadInputFiles(
   paths: readonly string[],
   profile: ApiProfile,
-  flags: InputFlags & ConfigFlag & { readonly operator?: string | undefined } = {},
+  givenFlags: LoadFlags = {},
 ): Promise<LoadedInputFiles> {
   const roots = expandInputPaths(paths)
   const scenarioFiles = [...roots.keys()].filter((file) => !isManifestPath(file))
   const manifestRoots = new Map([...roots].filter(([file]) => isManifestPath(file)))
   const scenarios: LoadedScenario[] = []
-  for (const file of scenarioFiles)
-    scenarios.push(...(await loadScenarios(file, { hasOperator: flags.operator !== undefined })))
+  const hasOperator = givenFlags.operator !== undefined
+  for (const file of scenarioFiles) scenarios.push(...(await loadScenarios(file, { hasOperator })))
+  const ignoresConfig = givenFlags.imitatesTestRunner && scenarios.some(({ isInTestFile }) => isInTestFile)
+  const flags = ignoresConfig ? { ...givenFlags, loadedConfig: undefined } : givenFlags
   const resources = new Set(
     scenarios.flatMap(({ options }) =>
       [options, ...(options.controllers ?? [])].flatMap((each) => each.resources ?? []),
     ),
   )
-  const hasOperator = flags.operator !== undefined
   const api = withCustomResources(profile, [...resources])
   const readingFlags = {
     ...flags,
@@ -130,6 +139,7 @@ export async function loadScenarios(file: string, { hasOperator = false } = {}):
     file,
     otherTests,
     usesFramework,
+    isInTestFile: declared.length + otherTests.length > 0,
   }))
 }
 
