@@ -1,7 +1,6 @@
 /** Loads a file for its machines alone. It may be part of an application that cannot run here, or that never ends. */
 import { resolve } from 'node:path'
 import * as xstate from 'xstate'
-import { getErrorMessage } from '#actor-model/base/error-message'
 import { InvalidInputError } from '../../common/errors.ts'
 import { containBackgroundWork } from '../../input/background-work.ts'
 import { describeUserError, listUserFrames } from '../../input/import-module.ts'
@@ -10,6 +9,7 @@ import { loadTestFile, type TestFile } from './test-file.ts'
 
 /** How long a top-level `await` may take after the file has created a machine. */
 const AWAIT_LIMIT_MS = 5_000
+const MAX_NAMED_IMPORTS = 3
 
 export interface ApplicationFile extends TestFile {
   /** The machines that the file has created, also those that it does not export. */
@@ -21,7 +21,7 @@ export interface ApplicationFile extends TestFile {
 export async function loadApplicationFile(file: string): Promise<ApplicationFile> {
   containBackgroundWork((error) => describeUserError(file, error))
   const created: xstate.AnyStateMachine[] = []
-  const importErrors = new Set<unknown>()
+  const specifiersByError = new Map<unknown, string>()
   let failure: InvalidInputError | undefined
   let timer: NodeJS.Timeout | undefined
   let interrupt: (error: Error) => void
@@ -39,25 +39,32 @@ export async function loadApplicationFile(file: string): Promise<ApplicationFile
   const loaded = await loadTestFile(file, {
     loaders: { xstate: () => observed },
     loadsOnDemand: true,
-    importFallback(error) {
-      importErrors.add(error)
+    importFallback(error, specifier) {
+      // A module that uses a failed import fails with the same error.
+      specifiersByError.getOrInsert(error, specifier)
       return createFailedModule(error)
     },
     async awaitEvaluation(evaluation) {
       try {
         await Promise.race([evaluation, interruption])
       } catch (error) {
-        importErrors.delete(error)
+        specifiersByError.delete(error)
         failure = new InvalidInputError(describeUserError(file, error))
       }
       clearTimeout(timer)
     },
   })
-  // A package that is missing in many modules is reported once.
-  const distinctErrors = new Map([...importErrors].map((error) => [getErrorMessage(error), error]))
-  for (const error of distinctErrors.values())
-    printErrorLine(`warning: skipped an import of ${describeUserError(file, error)}`)
+  reportSkippedImports([...new Set(specifiersByError.values())])
   return { ...loaded, created, failure }
+}
+
+/** Omits the reasons. If the machine needs one of these imports, its error is reported in full. */
+function reportSkippedImports(specifiers: readonly string[]): void {
+  if (specifiers.length === 0) return
+  const subject = specifiers.length === 1 ? 'an import' : `${specifiers.length} imports`
+  const names = specifiers.slice(0, MAX_NAMED_IMPORTS).map((specifier) => `'${specifier}'`)
+  const rest = specifiers.length > names.length ? ` and ${specifiers.length - names.length} more` : ''
+  printErrorLine(`warning: skipped ${subject} that could not be loaded: ${names.join(', ')}${rest}`)
 }
 
 /** Most imports serve only actions and actors. This module throws when it is used, so no value is ever made up. */

@@ -13,9 +13,10 @@ import { getRole, isBuiltInComponent } from '#runtime/cluster-state/names/compon
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { InvalidInputError } from '../../common/errors.ts'
 import { readTextFile } from '../../common/text-file.ts'
-import { describeUserError, isModulePath, listExports } from '../../input/import-module.ts'
+import { isModulePath, listExports } from '../../input/import-module.ts'
 import { printErrorLine } from '../../output/terminal.ts'
 import { type ApplicationFile, loadApplicationFile } from './application-file.ts'
+import { callFactory, type MachineFactory } from './machine-factory.ts'
 import { isModel, loadTestFile } from './test-file.ts'
 
 interface LoadOptions {
@@ -25,6 +26,8 @@ interface LoadOptions {
   readonly profile?: ApiProfile
   /** Whether the command needs nothing of a file but the machine, so that its other problems are only warnings. */
   readonly isLenient?: boolean
+  /** Whether a lenient command runs the machine's guards. A function that returns the machine then gets no placeholders. */
+  readonly runsGuards?: boolean
 }
 
 /**
@@ -40,12 +43,10 @@ export function omitHost(argument: string): string {
 export const isMachineFile = (name: string): boolean => isModulePath(name.split('#')[0] ?? '') || name.endsWith('.json')
 
 /** @param name A built-in machine as `findBuiltInMachine` takes it, `FILE[#NAME]`, or a JSON file with a configuration. */
-export async function loadMachine(
-  name: string,
-  { preference, profile, isLenient = false }: LoadOptions = {},
-): Promise<AnyStateMachine> {
+export async function loadMachine(name: string, options: LoadOptions = {}): Promise<AnyStateMachine> {
+  const { preference, profile } = options
   const [file = '', choice] = name.split('#')
-  if (isModulePath(file)) return importMachine(file, choice, isLenient)
+  if (isModulePath(file)) return importMachine(file, choice, options)
   if (name.endsWith('.json')) return readMachineConfig(name)
   const { findBuiltInMachine } = await import('#runtime/cluster/statecharts/machine-name')
   const { getConfiguredProfile } = await import('../../input/config.ts')
@@ -67,9 +68,13 @@ function readMachineConfig(file: string): AnyStateMachine {
 }
 
 /** @param choice The name of an export, or the id of a machine. */
-async function importMachine(file: string, choice: string | undefined, isLenient: boolean): Promise<AnyStateMachine> {
+async function importMachine(
+  file: string,
+  choice: string | undefined,
+  { isLenient = false, runsGuards = false }: LoadOptions,
+): Promise<AnyStateMachine> {
   const loaded: ApplicationFile = await (isLenient ? loadApplicationFile(file) : loadTestFile(file))
-  const machine = chooseMachine(file, loaded, choice)
+  const machine = chooseMachine(file, loaded, choice, isLenient && !runsGuards)
   if (loaded.failure !== undefined)
     printErrorLine(
       `warning: ${loaded.failure.message}\n  Using the machine ${machine.id}, which was created before that.`,
@@ -79,7 +84,12 @@ async function importMachine(file: string, choice: string | undefined, isLenient
   return machine
 }
 
-function chooseMachine(file: string, loaded: ApplicationFile, choice: string | undefined): AnyStateMachine {
+function chooseMachine(
+  file: string,
+  loaded: ApplicationFile,
+  choice: string | undefined,
+  allowsPlaceholders: boolean,
+): AnyStateMachine {
   const { exported, failure, created = [] } = loaded
   const candidates = listMachines(loaded)
   const machines = [...new Set(candidates.values())]
@@ -91,7 +101,8 @@ function chooseMachine(file: string, loaded: ApplicationFile, choice: string | u
   for (const model of loaded.models) rejectOtherXStateVersion(model.machine, `${file}: the model`)
   if (failure !== undefined && (machines.length === 0 || choice !== undefined)) throw failure
   const factory = listExports(exported).find(([name]) => name === choice)?.[1]
-  if (typeof factory === 'function') return callFactory(`${file}#${choice}`, () => factory())
+  if (typeof factory === 'function')
+    return callFactory(`${file}#${choice}`, factory as MachineFactory, allowsPlaceholders)
   if (machines.length === 0)
     throw new InvalidInputError(
       `${file}: has no XState 5 machine; export the result of createMachine, or pass it to testModel. ` +
@@ -100,19 +111,6 @@ function chooseMachine(file: string, loaded: ApplicationFile, choice: string | u
     )
   const names = [...candidates.keys()].map((key) => `${file}#${key}`)
   throw new InvalidInputError(`${file}: choose a machine: ${names.join(', ')}`)
-}
-
-function callFactory(name: string, factory: () => unknown): AnyStateMachine {
-  printErrorLine(`Calling ${name} without arguments.`)
-  let result: unknown
-  try {
-    result = factory()
-  } catch (error) {
-    throw new InvalidInputError(describeUserError(name, error))
-  }
-  rejectOtherXStateVersion(result, `${name}: the machine`)
-  if (isMachine(result)) return result
-  throw new InvalidInputError(`${name}: the function returns no XState 5 machine`)
 }
 
 /** Lists the exports by name, with the machine of each model in its place. */

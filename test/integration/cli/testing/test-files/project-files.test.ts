@@ -59,11 +59,36 @@ describe('the imports of a project', () => {
     import raw from './note.md?raw'
     import logo from '@/logo.png'
     const { tsx } = await import('@/view')
-    export const values = [alias, base, tsx, jsx, workspace, commonJs, raw, logo.endsWith('/src/logo.png')]`,
+    import { globs } from './levels/all.js'
+    export const values = [alias, base, tsx, jsx, workspace, commonJs, raw, logo.endsWith('/src/logo.png'), globs]`,
+  )
+  write('package.json', { type: 'module' })
+  write('src/levels/one.json', { size: 1 })
+  write('src/levels/hard/two.json', { size: 2 })
+  write('src/levels/hard/three.ts', "export const keys = Object.keys(import.meta.glob<object>('../*.json'))")
+  write(
+    'src/levels/all.js',
+    `const list = () => import.meta.glob(['./**/*.json', '!**/one.json'], { eager: true, import: 'default' })
+    export const globs = [
+      list(),
+      Object.values(import.meta.glob('./*.json', { eager: true })).map((level) => level.default.size),
+      await import.meta.glob('./hard/*.ts', { import: 'keys' })['./hard/three.ts'](),
+      import.meta.glob('/src/*.md', { eager: true, query: '?raw', import: 'default' }),
+      Object.keys(import.meta.glob('./*.json', { base: './hard' })),
+      import.meta.glob('./*.js'),
+    ]`,
   )
   write('src/note.md', 'raw')
   write('src/logo.png', '')
-  const values = ['alias', 'baseUrl', 'b', 'i', 'p', 'commonJs', 'raw', true]
+  const globs = [
+    { './hard/two.json': { size: 2 } },
+    [1],
+    ['../one.json'],
+    { '/src/note.md': 'raw' },
+    ['./two.json'],
+    {},
+  ]
+  const values = ['alias', 'baseUrl', 'b', 'i', 'p', 'commonJs', 'raw', true, globs]
 
   test('are loaded for tests and for config files', async () => {
     expect((await loadTestFile(entry)).exported).toMatchObject({ values })
@@ -78,6 +103,11 @@ describe('the imports of a project', () => {
     )
     const { status, stderr } = runNode('node_modules/vitest/vitest.mjs', 'run')
     expect(status, stderr).toBe(0)
+  })
+
+  test('can be a glob that starts with an alias', async () => {
+    const file = write('packages/ui/glob.ts', "export const keys = Object.keys(import.meta.glob('@/l*.ts'))")
+    expect(await importModule(file)).toMatchObject({ keys: ['/limits.ts'] })
   })
 
   test('are part of the digest that a queue worker compares', () => {
@@ -146,6 +176,7 @@ describe('the file of an application', () => {
     [`${DOOR}\nawait new Promise(() => {})`, '', /await is still pending/],
     [`export { a } from 'absent'\n${DOOR}`, '', /^warning: skipped an import .*'absent'/],
     [`export const create = () => ${DOOR}`, '#create', /without arguments/],
+    [`import 'a'; import 'b'; import 'c'; import 'd'\n${DOOR}`, '', /^.* 4 imports .*'a', 'b', 'c' and 1 more\n$/],
   ])('is drawn: %j', async (body, choice, warning) => {
     const { code, out, err } = await draw(body, choice)
     expect(err).toMatch(warning)
@@ -159,6 +190,30 @@ describe('the file of an application', () => {
     ['const = 1', /app.tsx:2/],
   ])("is the user's error: %j", async (body, message) => {
     expect(await draw(body)).toEqual({ code: 2, out: '', err: expect.stringMatching(message) })
+  })
+
+  const PLACEHOLDERS = /^Calling \S+ with placeholders for its arguments.\n$/
+  test.each([
+    ['({ api })', "on: { go: { target: 'b', actions: () => api.send() } }", 'go', PLACEHOLDERS],
+    ['(_, { isValid })', "on: { go: { target: 'b', guard: isValid } }", 'go [isValid]', PLACEHOLDERS],
+    ['(options)', "after: { [options.timeout]: 'b' }", 'after timeout', PLACEHOLDERS],
+    ['({ api: { Client } })', "meta: new Client().open(), on: { go: 'b' }", 'go', /^warning: .*placeholders/],
+    ['({ canUndo })', "on: { go: 'b', ...(canUndo && { undo: 'a' }) }", 'go', /^warning: .*empty arguments/],
+    ["({ next = 'b' })", 'on: { go: { target: next } }', 'go', /^warning: .*empty arguments/],
+  ])('is drawn from a function that takes %s', async (parameters, state, label, notice) => {
+    const source = `export const create = ${parameters} => createMachine({ initial: 'a', states: { a: { ${state} }, b: {} } })`
+    const file = write('app.tsx', PRELUDE + source)
+    const { out, err } = await runCliCommand(drawCommand(), `${file}#create`, '--format=mermaid')
+    expect(out.match(/(?<=--> \w+ : ).*/g)).toEqual([label])
+    expect(err).toMatch(notice)
+  })
+
+  test('gets no placeholders for its states, or for the guards that decide its paths', async () => {
+    const source = `export const list = ({ steps }) => createMachine({ states: Object.fromEntries(steps) })
+    export const guarded = ({ isOpen }) => createMachine({ on: { go: { guard: () => isOpen } } })`
+    const refusal = { code: 2, err: expect.stringContaining('call the function in a file of your own') }
+    expect(await draw(source, '#list')).toMatchObject(refusal)
+    expect(await runCliCommand(pathsCommand(), `${join(directory, 'app.tsx')}#guarded`)).toMatchObject(refusal)
   })
 
   test('has paths despite an exception, but is no test file', async () => {
