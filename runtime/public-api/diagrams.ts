@@ -1,5 +1,5 @@
 /**
- * Components, statecharts of machines, and the lifecycles, sequence diagrams, timelines and architecture of runs.
+ * Applications, components, statecharts of machines, and the lifecycles, sequence diagrams, timelines and architecture of runs.
  *
  * Each function is a view. It takes a source, such as a cluster, and the options of a filter and of a page.
  *
@@ -24,4 +24,5 @@ export {
 export type { RunSource } from '#runtime/inspection/recording/diagram-source'
 export { recordTrace } from '#runtime/inspection/recording/recorder'
 export type { ClusterTrace, RecordedTrace } from '#runtime/inspection/trace/trace'
+export { type DrawApplicationOptions, drawApplication } from '#runtime/manifest-check/picture/draw'
 export { type DrawLifecycleOptions, drawLifecycle } from '#runtime/testing/lifecycle/draw'

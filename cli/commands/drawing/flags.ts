@@ -35,7 +35,7 @@ export const defineCommand = (beforeConfig: CommandHook) =>
       withSuggestions(
         new Argument(
           '[inputs...]',
-          'what to draw: a component, a controller or a state machine (--list shows them), a Kubernetes kind, or your own machine in FILE.ts[#name]. To draw a run, name manifests (default: those of the config file), a scenario, a model or a recording',
+          'what to draw: a component, a controller or a state machine (--list shows them), a Kubernetes kind, your own machine in FILE.ts[#name], or the manifests of your application. To draw a run, name manifests (default: those of the config file), a scenario, a model or a recording',
         ),
         [...new Set([...COMPONENTS.map(({ name }) => name), ...BUILT_IN_MACHINE_IDS])],
       ),
@@ -79,6 +79,10 @@ export const defineCommand = (beforeConfig: CommandHook) =>
     .option('--messages', 'draw a sequence diagram with a row for each message that the components exchange')
     .option('--timeline', 'draw the states of nodes and pods over time, with faults and failed requests')
     .option('--architecture', 'draw which component calls which in a run (default: a run of the built-in example shop)')
+    .option(
+      '--application',
+      "draw the workloads, routes and calls of manifests (default: the config file's, with the downtime in its baseline); a folder/ or a YAML file needs no flag",
+    )
     .optionsGroup('Page:')
     .option('--slide', 'draw 16:9 slides with no text below 14 px: FILE.svg, FILE-2.svg and so on, or one HTML file')
     .addOption(

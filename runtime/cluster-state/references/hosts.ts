@@ -175,6 +175,11 @@ function removeCredentials(url: string): string {
   return scheme === '' ? address : `${scheme}://${address}`
 }
 
+export const omitCredentials = (setting: ConfigurationText): ConfigurationText => ({
+  ...setting,
+  text: setting.text.trim().replace(URL_OR_DSN, removeCredentials),
+})
+
 /** Python's `socket.create_connection(('db', 5432))`, with which a script waits for a server. */
 const SOCKET_CALL = /\b(?:create_connection|connect|connect_ex)\(\s*\(\s*\\?["']([\w.-]+)\\?["'],\s*(\d+)\s*\)/g
 
@@ -192,7 +197,7 @@ export function listHosts(history: Pick<ObjectHistory, 'find' | 'list'>, pod: Po
   const others = texts.filter(({ kind }) => kind === 'file' || kind === 'argument')
   const commands = texts.filter(({ kind }) => kind === 'command')
   return [...variables, ...listConfiguredAddresses(others), ...commands.flatMap(listSocketAddresses)]
-    .flatMap((each) => listHostMentions({ ...each, text: each.text.trim().replace(URL_OR_DSN, removeCredentials) }))
+    .flatMap((each) => listHostMentions(omitCredentials(each)))
     .filter(isHost)
 }
 

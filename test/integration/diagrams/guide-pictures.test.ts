@@ -10,6 +10,7 @@ import { expectPictureOfRun } from '#test/support/quotations/expect'
 import { readText } from '#test/support/repository-files'
 
 test.each([
+  ['application.svg', 'diagrams.md', 'docs/examples/shop/'],
   ['architecture.svg', 'diagrams.md', '--architecture'],
   ['observed-pods.svg', 'lifecycles.md', '--lifecycle pods docs/examples/scenarios/rollback.ts'],
 ])('%s in %s is current', { tags: 'update' }, async (picture, guide, args) => {

@@ -159,6 +159,7 @@ const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
     subject: diagramsLibrary,
     rows: {
       createStatechartRunOverlay: [trace, 'lamp', options()],
+      drawApplication: [trace, options()],
       drawArchitecture: [trace, options()],
       drawLifecycle: [trace, 'pods', options()],
       drawSequence: [trace, options()],

@@ -36,10 +36,12 @@ export interface PolicyClient {
   readonly pod: Pod
   readonly ip: string
   readonly texts: readonly ConfigurationText[]
+  /** Lists where a Service sends a connection to `port`, or to any port. Default: to its ready endpoints. */
+  readonly listEndpoints?: (service: Service, port: number | undefined) => Target[]
 }
 
 /** Where a connection goes after Service translation. */
-interface Target {
+export interface Target {
   readonly ip: string
   readonly port: number
   readonly pod?: Pod | undefined
@@ -90,7 +92,7 @@ export function findPolicyDenial(client: PolicyClient, dependency: NamedAddress)
   const lookupDenial = findLookupDenial(client)
   if (lookupDenial !== undefined) return lookupDenial
   if (service === undefined) return findExternalDenial(client, dependency)
-  const targets = listTargets(client.reader, host, service, findStatedPort(client, dependency))
+  const targets = listTargets(client, host, service, findStatedPort(client, dependency))
   const denials = targets.map((target) => findConnectionDenial(client, target))
   return denials.includes(undefined) ? undefined : denials[0]
 }
@@ -122,11 +124,14 @@ function findStatedPort({ texts }: PolicyClient, { scheme = '', address }: Named
 }
 
 /** Lists where a connection to a Service may go: its ready endpoints, or what an ExternalName stands for. */
-function listTargets(reader: ObjectReader, host: string, service: Service, port: number | undefined): Target[] {
+function listTargets(client: PolicyClient, host: string, service: Service, port: number | undefined): Target[] {
+  const { reader } = client
+  const listFor = (name: string, each: Service): Target[] =>
+    client.listEndpoints?.(each, port) ?? listEndpoints(reader, name, each, port)
   const { type, externalName = '' } = service.spec
-  if (type !== 'ExternalName') return listEndpoints(reader, host, service, port)
+  if (type !== 'ExternalName') return listFor(host, service)
   const aliased = findServiceByHost(externalName, undefined, reader.list('services') as Service[])
-  if (aliased !== undefined) return listEndpoints(reader, externalName, aliased, port)
+  if (aliased !== undefined) return listFor(externalName, aliased)
   return isPublicName(externalName) && port !== undefined ? [{ ip: EXTERNAL_HOST_IP, port }] : []
 }
 

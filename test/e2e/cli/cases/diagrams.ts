@@ -128,6 +128,11 @@ const DRAW: readonly Case[] = [
     files: WEB,
     flags: { '--pods-in=kube-system': ({ json }) => expect(json.sections[1].title).toContain('kube-system') },
   },
+  {
+    command: 'draw --nodes=1',
+    files: { ...WEB, 'orrery.config.yaml': 'manifests: [web.yaml]' },
+    flags: { '--application': prints(/^<svg.*>web<.*>Deployment, /s) },
+  },
   { command: 'draw kubelet --format=json', flags: { '--statechart': ({ json }) => expect(json.id).toBe('kubelet') } },
   {
     command: 'draw',

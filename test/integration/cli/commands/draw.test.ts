@@ -76,7 +76,11 @@ test.each([
   [`${MANIFEST} --timeline --sequence`, '--sequence and --timeline are different views'],
   [`${MANIFEST} --timeline --messages`, '--messages applies to a sequence diagram, not to a timeline'],
   [`${MANIFEST} --object deploy/web --pods-in default`, '--pods-in applies to a timeline, not to a sequence diagram'],
-  [`${MANIFEST} --slide`, 'to draw its run, add --sequence'],
+  [`${MANIFEST} --slide`, '--slide does not apply to an application'],
+  [`${MANIFEST} --depth 2`, 'is not a machine; draw it with --application'],
+  [`${MANIFEST} --application --since 1s`, '--since does not apply to an application'],
+  ['--application', 'name the manifests to draw'],
+  ['docs', 'To draw the manifests in that folder, write docs/'],
   ['--architecture --since 20s --until 10s', '--since must not be later than --until'],
   ...['mermaid', 'dot', 'plantuml'].map((format): [string, string] => [
     `--architecture --format ${format}`,
