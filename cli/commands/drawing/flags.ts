@@ -79,10 +79,7 @@ export const defineCommand = (beforeConfig: CommandHook) =>
     .option('--messages', 'draw a sequence diagram with a row for each message that the components exchange')
     .option('--timeline', 'draw the states of nodes and pods over time, with faults and failed requests')
     .option('--architecture', 'draw which component calls which in a run (default: a run of the built-in example shop)')
-    .option(
-      '--application',
-      "draw the workloads, routes and calls of manifests (default: the config file's, with the downtime in its baseline); a folder/ or a YAML file needs no flag",
-    )
+    .option('--application', "draw the workloads, routes and calls of manifests (default: the config file's)")
     .optionsGroup('Page:')
     .option('--slide', 'draw 16:9 slides with no text below 14 px: FILE.svg, FILE-2.svg and so on, or one HTML file')
     .addOption(

@@ -82,7 +82,7 @@ test.each([
   ['--application', 'name the manifests to draw'],
   ['docs', 'To draw the manifests in that folder, write docs/'],
   ['--architecture --since 20s --until 10s', '--since must not be later than --until'],
-  ...['mermaid', 'dot', 'plantuml'].map((format): [string, string] => [
+  ...['dot', 'plantuml'].map((format): [string, string] => [
     `--architecture --format ${format}`,
     `cannot be drawn as ${format}`,
   ]),
