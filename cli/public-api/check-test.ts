@@ -13,10 +13,10 @@ import { SecretRedactor } from '#runtime/inspection/redaction/redact'
 import { hasFailedToStart } from '#runtime/manifest-check/baseline/compare'
 import { findExperimentEntry } from '#runtime/manifest-check/experiments/index'
 import { isUpdateRequested } from '../check/baseline/file.ts'
-import { formatSuppressions } from '../check/format.ts'
 import { isGitHubActions, toAnnotations } from '../check/suite/annotations.ts'
 import {
   formatClosingLines,
+  formatErrorSuppressions,
   formatProblem,
   formatProblemCounts,
   formatWaysOut,
@@ -28,7 +28,7 @@ import { byLabel, listProblems, type Problem, toRefusalProblems } from '../check
 import { listOmissibleObjects, mayBeNeededToStart, omitConsequences } from '../check/suite/remainder.ts'
 import { listSuiteExperiments, type RefusedRun, runSuite, type SuiteRun } from '../check/suite/run.ts'
 import { listSingleNodeOmissions, SINGLE_NODE_NOTE, SINGLE_NODE_REASON } from '../check/suite/single-node.ts'
-import { prepareUpgrade, testUpgrade, type UpgradeResult } from '../check/suite/upgrade/case.ts'
+import { listLastingProblems, prepareUpgrade, testUpgrade, type UpgradeResult } from '../check/suite/upgrade/case.ts'
 import { formatUpgradeLines } from '../check/suite/upgrade/format.ts'
 import { CONFIG_ORIGIN, type ConfigOrigin } from '../input/config.ts'
 import { isVerboseRequested } from '../output/assumptions.ts'
@@ -83,7 +83,7 @@ function createCheckError(lines: readonly string[]): Error {
   return Object.assign(error, { stack: `Error: ${error.message}` })
 }
 
-const NOT_STARTED: CaseOutcome = { status: 'skipped', reason: 'the application does not start' }
+const NOT_STARTED = { status: 'skipped', reason: 'the application does not start' } as const
 
 const formatProblems = (problems: readonly Problem[], style: ReportStyle): string[] => [
   `The manifest check found ${formatProblemCounts(problems)}.`,
@@ -92,10 +92,19 @@ const formatProblems = (problems: readonly Problem[], style: ReportStyle): strin
   '',
 ]
 
-/** Nothing runs until these errors are corrected, so the report offers no way to suppress them. */
-function judgeRefusal(run: RefusedRun, experiments: readonly ExperimentName[], style: ReportStyle): CaseOutcome[] {
-  const problems = toRefusalProblems(run)
-  const error = createCheckError([...formatProblems(problems, style), NOT_STARTED_LINE])
+/** Nothing runs until the refusals are corrected, so the report offers a way to suppress only the upgrade's errors. */
+function judgeRefusal(
+  run: RefusedRun,
+  experiments: readonly ExperimentName[],
+  lasting: readonly Problem[],
+  style: ReportStyle,
+): CaseOutcome[] {
+  const problems = [...toRefusalProblems(run), ...lasting]
+  const error = createCheckError([
+    ...formatProblems(problems, style),
+    ...formatErrorSuppressions(lasting, run.origin),
+    NOT_STARTED_LINE,
+  ])
   return experiments.map((_, i) => (i === 0 ? { status: 'failed', error, problems } : NOT_STARTED))
 }
 
@@ -108,7 +117,7 @@ function judgeQuietCase({ results, settings }: SuiteRun, experiment: ExperimentN
   return { status: 'skipped', reason: runs.length === 0 ? `it needs ${needs}` : 'it could test no workload' }
 }
 
-/** @param upgrade Undefined if that case was not selected, or if the application does not start. */
+/** @param upgrade Undefined if that case was not selected. */
 function judgeCases(run: SuiteRun, upgrade: UpgradeResult | undefined, style: ReportStyle): CaseOutcome[] {
   const { experiments } = run
   const problems = [...(upgrade?.problems ?? []), ...listProblems(run)].sort(byLabel)
@@ -166,20 +175,23 @@ async function runRemainder(
  * Reports a failed installation together with the problems of the other objects. Nothing passes, because the check has
  * not seen the whole application.
  */
-function judgeRemainder(blocking: readonly Problem[], run: SuiteRun, style: ReportStyle): CaseOutcome[] {
+function judgeRemainder(
+  blocking: readonly Problem[],
+  run: SuiteRun,
+  lasting: readonly Problem[],
+  style: ReportStyle,
+): CaseOutcome[] {
   const omitted = listOmissibleObjects(blocking)
   const errors = blocking
     .filter(({ label }) => label === 'ERROR')
     .filter(({ subjects }) => subjects.some(({ object }) => omitted.includes(object)))
   // A team may have to live with a hook that fails only in the simulator.
-  const suppressible = errors
-    .filter(({ cause }) => cause === 'hook-failed')
-    .flatMap(({ cause, subjects }) => subjects.map(({ object, detail }) => ({ object, cause, detail })))
-  const problems = [...errors, ...omitConsequences(listProblems(run), errors)]
+  const suppressible = [...errors.filter(({ cause }) => cause === 'hook-failed'), ...lasting]
+  const problems = [...errors, ...lasting, ...omitConsequences(listProblems(run), errors)]
   const scope = hasFailedToStart(run.results, run.settings) ? 'does not start either' : 'was checked'
   const error = createCheckError([
     ...formatProblems(problems, style),
-    ...formatSuppressions(suppressible, run.origin.config.file),
+    ...formatErrorSuppressions(suppressible, run.origin),
     `The application cannot be installed, so nothing can be accepted yet. The rest ${scope} without ${omitted.join(', ')}.`,
   ])
   const partial: CaseOutcome = { status: 'skipped', reason: 'it has run on only a part of the application' }
@@ -223,10 +235,13 @@ export function createCheckCases(
       const blocking = listBlockingProblems(run)
       const omitted = listOmissibleObjects(blocking)
       const rest = omitted.length > 0 ? await runRemainder(app, origin, experiments, omitted) : undefined
-      if (rest !== undefined) return judgeRemainder(blocking, rest, style)
-      if ('refusals' in run) return judgeRefusal(run, experiments, style)
-      const mayUpgrade = prepared && experiments.includes('upgrade') && !hasFailedToStart(run.results, run.settings)
-      const upgrade = mayUpgrade ? await testUpgrade(prepared, run) : undefined
+      const selected = experiments.includes('upgrade') ? prepared : undefined
+      const lasting = selected && blocking.length > 0 ? await listLastingProblems(selected, run) : []
+      if (rest !== undefined) return judgeRemainder(blocking, rest, lasting, style)
+      if ('refusals' in run) return judgeRefusal(run, experiments, lasting, style)
+      if (hasFailedToStart(run.results, run.settings))
+        return judgeCases(run, { problems: lasting, warnings: [], notes: [], skipReason: NOT_STARTED.reason }, style)
+      const upgrade = selected && (await testUpgrade(selected, run))
       // These warnings fail no case, and nobody reads the log of a job that has passed.
       annotate(upgrade?.warnings ?? [])
       return judgeCases(run, upgrade, style)

@@ -119,12 +119,10 @@ export const NOT_STARTED_LINE =
 
 /** Says how to live with the problems. */
 export function formatWaysOut(problems: readonly Problem[], run: SuiteRun, { updateCommand }: ReportStyle): string[] {
-  const errors = problems
-    .filter(({ label }) => label === 'ERROR')
-    .flatMap(({ cause, subjects }) => subjects.map(({ object, detail }) => ({ object, cause, detail })))
+  const errors = problems.filter(({ label }) => label === 'ERROR')
   const isBlocked = hasFailedToStart(run.results, run.settings)
   return [
-    ...formatSuppressions(errors, run.origin.config.file),
+    ...formatErrorSuppressions(errors, run.origin),
     ...(!isBlocked && problems.some(mayBeAccepted)
       ? [
           `To accept ${errors.length > 0 ? 'all but the errors' : 'these results'} in ${run.file.path}, run: ${updateCommand}`,
@@ -189,3 +187,9 @@ export function formatClosingLines(run: SuiteRun, style: ReportStyle, hasFailed:
     ...formatAssumptions(run, style),
   ]
 }
+
+export const formatErrorSuppressions = (errors: readonly Problem[], { config }: SuiteRun['origin']): string[] =>
+  formatSuppressions(
+    errors.flatMap(({ cause, subjects }) => subjects.map(({ object, detail }) => ({ object, cause, detail }))),
+    config.file,
+  )

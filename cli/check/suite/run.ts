@@ -64,7 +64,7 @@ export interface SuiteRun extends CheckOutcome<ExperimentResult> {
 }
 
 /** The result if the manifests could not be installed. */
-export interface RefusedRun {
+export interface RefusedRun extends Pick<SuiteRun, 'origin' | 'settings' | 'cluster'> {
   readonly refusals: readonly Refusal[]
 }
 
@@ -159,7 +159,7 @@ export async function runSuite(
   } catch (error) {
     const refusals = isManifestRefusal(error) ? listRefusals(manifests, cluster, settings) : []
     if (refusals.length === 0) throw error
-    return { refusals }
+    return { refusals, origin, settings, cluster }
   }
   const baseline = {
     stored: stored ?? EMPTY_BASELINE,
@@ -177,7 +177,7 @@ export async function runSuite(
   // A missing reference does not throw, but breaks off the deployment.
   const mayLackReference = provided !== undefined && outcome.results[0]?.result.failures.length !== 0
   const refusals = mayLackReference ? listRefusals(manifests, cluster, settings) : []
-  if (refusals.length > 0) return { refusals }
+  if (refusals.length > 0) return { refusals, origin, settings, cluster }
   const file = saveBaseline(path, stored, outcome.comparison)
   return { ...outcome, origin, settings, experiments: selected, file, cluster }
 }

@@ -5,6 +5,8 @@
  * history while the base is a version that could not have been deployed. See docs/reference/baseline.md.
  */
 import { sep } from 'node:path'
+import { deepEqual } from '#base/collections/equality'
+import { isManifestRefusal } from '#runtime/cluster/install/refused-manifests'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import type { ChangedObjects } from '#runtime/manifest-check/baseline/figures'
@@ -14,7 +16,8 @@ import type { Violation } from '#runtime/manifest-check/types'
 import { InvalidInputError } from '../../../common/errors.ts'
 import type { ConfigOrigin } from '../../../input/config.ts'
 import { UpgradeRefusedError } from '../../upgrade.ts'
-import type { SuiteRun } from '../run.ts'
+import type { Problem } from '../problems.ts'
+import type { RefusedRun, SuiteRun } from '../run.ts'
 import { findBaseCommit, requireParent } from './base-commit.ts'
 import { listChangesBeyondImages, listDifferentObjects, listRemovedAndAdded } from './changes.ts'
 import { listRefusedObjects, runUpgrade, type Upgrade } from './experiment.ts'
@@ -37,7 +40,7 @@ interface LoadedUpgrade {
 
 export type PreparedUpgrade = LoadedUpgrade | { readonly result: UpgradeResult; readonly change?: ChangedObjects }
 
-type Environment = Pick<Upgrade, 'settings' | 'cluster'>
+type Environment = Pick<Upgrade, 'settings' | 'cluster' | 'assumeMissing'>
 
 const MAX_VERSIONS_BACK = 5
 const FIRST_COMMIT = 'the repository has no earlier commit'
@@ -125,7 +128,7 @@ async function findVersionBeforeRefusal(
   environment: Environment,
   depth: number,
 ): Promise<Version | undefined> {
-  const suppress = [...environment.settings.suppress, ...base.suppress]
+  const stored = [...base.suppress]
   let touched = listChangesBeyondImages(base.objects, history.objects)
   let later = base
   for (let i = 0; i < depth && touched.length > 0; i++) {
@@ -137,12 +140,15 @@ async function findVersionBeforeRefusal(
         [earlier, base].every(({ objects }) => objects.some((each) => getId(each) === id)),
       )
       const isSuspect = listChangesBeyondImages(earlier.objects, later.objects).some((id) => touched.includes(id))
+      // A suppression that was added since then may name the change from a still earlier version, so any detail counts.
+      const added = stored.filter((entry) => !earlier.suppress.some((each) => deepEqual(each, entry)))
+      const suppress = [...environment.settings.suppress, ...stored, ...added.map(({ detail: _, ...entry }) => entry)]
       const upgrade = { ...environment, settings: { ...environment.settings, suppress }, base: earlier.objects }
       const refused = isSuspect ? await listRefusedObjects({ ...upgrade, objects: base.objects }) : []
       if (refused.some(({ id, isRecreated }) => !isRecreated && touched.includes(id))) return earlier
       // Nothing that happened to an object before the team recreated it still counts.
       touched = touched.filter((id) => !refused.some((each) => each.id === id))
-      suppress.push(...earlier.suppress)
+      stored.push(...earlier.suppress)
     }
     later = earlier
   }
@@ -190,9 +196,17 @@ function describeUpgrade(base: Version, results: readonly RunOutcome[], findings
   return { ...findings, notes: [...notes, ...new Set(gaps), `Tested the upgrade from ${abbreviate(base)}.`] }
 }
 
+/** kustomize prints its warnings before the error. */
+const summarizeProblems = (problems: readonly string[]): string =>
+  problems
+    .flatMap((problem) => problem.split('\n'))
+    .filter((line) => !line.includes('# Warning:'))
+    .slice(0, 2)
+    .join(' ')
+
 async function testFromDeployedVersion(
   { history, base: first }: LoadedUpgrade,
-  suite: SuiteRun,
+  suite: SuiteRun | RefusedRun,
   environment: Environment,
 ) {
   const notes: string[] = []
@@ -204,7 +218,7 @@ async function testFromDeployedVersion(
       base.problems.length > 0 ? base : await runFrom(base, history, environment)
     if ('problems' in outcome) {
       notes.push(
-        `${abbreviate(base)} cannot be deployed, because it is invalid: ${outcome.problems.slice(0, 2).join(' ')}`,
+        `${abbreviate(base)} cannot be deployed, because it is invalid: ${summarizeProblems(outcome.problems)}`,
       )
       const commit: string | undefined = back < MAX_VERSIONS_BACK ? history.findPreviousCommit(base.commit) : undefined
       base = commit === undefined ? undefined : await history.load(commit)
@@ -231,5 +245,24 @@ export async function testUpgrade(prepared: PreparedUpgrade, suite: SuiteRun): P
     return await testFromDeployedVersion(prepared, suite, { settings: suite.settings, cluster: suite.cluster })
   } catch (error) {
     return failAsUntested(error, suite.origin)
+  }
+}
+
+const LASTING_CAUSES = ['rejected', 'empty-disk', 'deleted-data']
+
+/**
+ * For an application that does not start, lists what the upgrade refuses or loses. The push that repairs the start takes
+ * this version for deployed, so no later run would report that.
+ */
+export async function listLastingProblems(prepared: PreparedUpgrade, suite: SuiteRun | RefusedRun): Promise<Problem[]> {
+  if ('result' in prepared) return []
+  const environment = { settings: suite.settings, cluster: suite.cluster, assumeMissing: true } as const
+  try {
+    const { problems } = await testFromDeployedVersion(prepared, suite, environment)
+    return problems.filter(({ cause = '' }) => LASTING_CAUSES.includes(cause))
+  } catch (error) {
+    // An invalid version is no base, so the next run tests this change too.
+    if (error instanceof InvalidInputError || isManifestRefusal(error)) return []
+    throw error
   }
 }

@@ -20,11 +20,13 @@ export interface Upgrade {
   readonly upgraded?: readonly ApiObject[] | undefined
   readonly settings: ResolvedCheckSettings
   readonly cluster: ClusterOptions
+  /** Whether objects that a version lacks get placeholders, whatever `provided` says. */
+  readonly assumeMissing?: true
 }
 
 const MAIN_JOB: ExperimentJob = { experiment: 'upgrade' }
 
-const deploy = ({ base, objects, upgraded, settings, cluster }: Upgrade, assumeMissing?: true): ManifestCheck =>
+const deploy = ({ base, objects, upgraded, settings, cluster, assumeMissing }: Upgrade): ManifestCheck =>
   new ManifestCheck(
     objects,
     // The case `start` has already looked ahead.
@@ -107,7 +109,7 @@ export async function runUpgrade(
 export async function listRefusedObjects(upgrade: Upgrade): Promise<{ id: string; isRecreated: boolean }[]> {
   try {
     // `provided` describes what the present version needs.
-    const results = await runJobs(deploy(upgrade, true), [MAIN_JOB])
+    const results = await runJobs(deploy({ ...upgrade, assumeMissing: true }), [MAIN_JOB])
     return listRefusals(results).map((each) => ({
       id: each.violation.object,
       isRecreated: isRecreated(each, upgrade.objects, upgrade.settings.suppress),

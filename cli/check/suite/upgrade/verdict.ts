@@ -6,7 +6,7 @@ import { existsInVersion, type Occurrence, type RunOutcome } from '#runtime/mani
 import { matchesSuppression } from '#runtime/manifest-check/report'
 import type { Violation } from '#runtime/manifest-check/types'
 import { listBrokenRuns, listFailingOccurrences, listFindings, type Problem } from '../problems.ts'
-import type { SuiteRun } from '../run.ts'
+import type { RefusedRun, SuiteRun } from '../run.ts'
 import { isUnmanagedJob } from './experiment.ts'
 
 export interface UpgradeFindings {
@@ -49,10 +49,10 @@ function withAdviceOnSpent(occurrence: Occurrence, spent: readonly Suppression[]
 export function judgeUpgrade(
   results: readonly RunOutcome[],
   objects: readonly ApiObject[],
-  suite: SuiteRun,
+  suite: SuiteRun | RefusedRun,
   deployed: readonly Suppression[],
 ): UpgradeFindings {
-  const others = { results: suite.results, summary: { skipped: [] } }
+  const others = { results: 'results' in suite ? suite.results : [], summary: { skipped: [] } }
   const judged = results.map((run) => {
     const isOwn = (violation: Violation): boolean =>
       (run.job.experiment === 'upgrade' && violation.severity === 'error') || !existsInVersion(others, violation)

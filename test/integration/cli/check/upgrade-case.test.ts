@@ -227,6 +227,31 @@ describe('the verdict', () => {
     expect(await runCase()).toMatchObject({ status: 'failed' })
   })
 
+  test('a version is deployed if its suppression names the change from an earlier version than its parent', async () => {
+    const version = (tier: string, app: string) => ({
+      'k8s/web.yaml': JSON.stringify(deployment({ tier })).replaceAll('"app":"web"', `"app":"${app}"`),
+    })
+    const detail = 'spec.selector.matchLabels.app=b, spec.selector.matchLabels.tier=b'
+    commit({ ...config(), ...version('a', 'a') })
+    commit(version('b', 'a'))
+    commit({ ...config({}, { suppress: [{ cause: 'rejected', detail, reason: 'By hand' }] }), ...version('b', 'b') })
+    commit(version('a', 'a'))
+    expect(await runCase()).toMatchObject({ status: 'failed' })
+  })
+
+  // The next push takes this one for deployed, so no later run would report the loss.
+  test.each([
+    ['a missing Secret', '"envFrom":[{"secretRef":{"name":"absent"}}]'],
+    ['a pod that fits on no node', '"resources":{"requests":{"cpu":"500"}}'],
+  ])('lost data is reported together with %s', async (_, field) => {
+    commit({ ...config({ provided: {} }), ...web({ claim: 'a' }), 'k8s/claim.yaml': claim('a') })
+    commit({ 'k8s/web.yaml': JSON.stringify(deployment()).replace('"image"', `${field},"image"`) })
+    const { text } = await runCase()
+    expect(text).toMatch(/^ERROR .*\[empty-disk in upgrade]/m)
+    expect(text).toContain('cause: "empty-disk", detail: "/data"')
+    expect(text.match(/^ERROR /gm)).toHaveLength(2)
+  })
+
   test('a suppression of lost data excuses only the change that adds or edits it', async () => {
     const excuse = (reason: string) => config({}, { suppress: [{ cause: 'empty-disk', reason }] })
     commit({ ...excuse('An earlier change'), ...web({ claim: 'a' }), 'k8s/claim.yaml': claim('a') })
