@@ -87,8 +87,8 @@ function describeShape(machine: AnyStateMachine): string {
 function callWithPlaceholders(factory: MachineFactory): unknown {
   let hasReturned = false
   const createPlaceholder = (name: string): unknown => {
-    // Unlike an arrow function, a class can be used with `new`.
-    const target = Object.defineProperty(class {}, 'name', { value: name })
+    // Unlike an arrow function, this one can be used with `new`.
+    const target = Object.defineProperty(function () {}, 'name', { value: name })
     return new Proxy(target, {
       get(_, key) {
         if (key === Symbol.toPrimitive) return () => name

@@ -192,6 +192,13 @@ describe('the file of an application', () => {
     expect(await draw(body)).toEqual({ code: 2, out: '', err: expect.stringMatching(message) })
   })
 
+  test('runs a failing import only once', async () => {
+    write('failing.ts', "process.stderr.write('runs\\n')\nwindow.start()")
+    write('other.ts', "import './failing'")
+    const { err } = await draw(`import './failing'\nimport './other'\n${DOOR}`)
+    expect(err).toBe("runs\nwarning: skipped an import that could not be loaded: './failing'\n")
+  })
+
   const PLACEHOLDERS = /^Calling \S+ with placeholders for its arguments.\n$/
   test.each([
     ['({ api })', "on: { go: { target: 'b', actions: () => api.send() } }", 'go', PLACEHOLDERS],
