@@ -16,7 +16,7 @@ import {
 } from './svg.ts'
 import { LINE_HEIGHT_PX, measureText, splitLongWord, wrapFootnote } from './text.ts'
 
-export interface FlowchartText {
+interface FlowchartText {
   readonly lines: readonly string[]
   /** Further lines, which make the box or arrow red. */
   readonly problems: readonly string[]

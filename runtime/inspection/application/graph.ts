@@ -34,7 +34,7 @@ export interface GraphNode extends Pick<ApplicationNode, 'key' | 'kind' | 'name'
   readonly services: KeyedObject<Service>[]
 }
 
-export type GraphEdge = Pick<ApplicationEdge, 'from' | 'to' | 'kind'>
+type GraphEdge = Pick<ApplicationEdge, 'from' | 'to' | 'kind'>
 
 export class ApplicationGraph {
   readonly nodes = new Map<string, GraphNode>()

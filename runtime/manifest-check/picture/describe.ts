@@ -5,7 +5,6 @@
 
 import { groupBy } from '#actor-model/base/collections'
 import { compareStrings } from '#base/collections/compare'
-import { isListedHost, isPublicName } from '#protocol/external-hosts'
 import type { ApiObject, Service } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createObjectHistory, type ObjectHistory } from '#runtime/cluster-state/queries/object-history'
@@ -200,9 +199,7 @@ class PictureBuilder {
     if (target === undefined)
       return this.getPill(`~unknown ${this.getBox(caller.key).id} ${variables}`, `the host in ${variables}`)
     const { host } = target
-    const isOutside =
-      isPublicName(host) || isListedHost(this.cluster.options.externalHosts, host) || /^[\d.]+$/.test(host)
-    if (isOutside) return this.getPill(`~host ${host}`, host)
+    if (this.reachability.isOutside(host)) return this.getPill(`~host ${host}`, host)
     const pill = this.getPill(`~missing ${host}`, host, { lines: [NOT_IN_MANIFESTS] })
     // A setting may belong to a feature that is switched off, so only a declared call makes a missing host red.
     const [name = '', namespace = caller.namespace] = host.split('.')

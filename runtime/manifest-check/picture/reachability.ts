@@ -10,6 +10,7 @@ import { recognizeGatewayController, recognizeIngressController } from '#machine
 import { type Ingress, isIngressBackendPort } from '#machines/addons/ingress/routing'
 import { netfilterActor } from '#machines/node/kube-proxy/netfilter'
 import type { NetworkPolicyTable } from '#protocol/cni'
+import { isListedHost, isPublicName } from '#protocol/external-hosts'
 import type { ApiObject, core, Deployment, Pod, Service } from '#protocol/objects'
 import { POD_CIDR } from '#protocol/pod-network'
 import type { Cluster } from '#runtime/cluster/cluster'
@@ -28,7 +29,7 @@ import type { Call } from './calls.ts'
 import { findScaling } from './workload-lines.ts'
 
 export const DENIED = 'denied by a NetworkPolicy'
-export const REACHES_NO_POD = 'reaches no pod'
+const REACHES_NO_POD = 'reaches no pod'
 
 /** A template has no address, so these stand for any two pods, and for a load balancer in the nodes' network. */
 const CLIENT_IP = '10.244.1.2'
@@ -59,6 +60,10 @@ export class Reachability {
     this.refusedRoutes = new Set([...parents].flatMap(([id, all]) => (all.every(({ problem }) => problem) ? id : [])))
     const readTable = ({ metadata }: ApiObject) => readContext(cluster.system, netfilterActor.at(metadata.name))?.policy
     this.table = this.list('nodes').map(readTable).find(Boolean)
+  }
+
+  isOutside(host: string): boolean {
+    return isPublicName(host) || isListedHost(this.cluster.options.externalHosts, host) || /^[\d.]+$/.test(host)
   }
 
   selectsNoPod(service: Service): boolean {
@@ -99,6 +104,8 @@ export class Reachability {
   isCallDenied(pod: Pod, { target, texts }: Call): boolean {
     const { table } = this
     if (table === undefined || target === undefined) return false
+    // The pods behind a missing Service are unknown, and an egress rule may well select them.
+    if (target.service === undefined && !this.isOutside(target.host)) return false
     const listEndpoints = (service: Service, port: number | undefined): Target[] => {
       // Without a cluster IP, a client connects directly to the ports of the server.
       if (service.spec.clusterIP === 'None' && port !== undefined) return this.listTargets(service, [{ port }])

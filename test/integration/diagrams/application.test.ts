@@ -76,7 +76,8 @@ const MANIFESTS = `
   spec: { podSelector: { matchLabels: { app: db } }, ingress: [{ from: [{ podSelector: { matchExpressions: [{ key: app, operator: In, values: [api, migrate] }] } }] }] } }
 ---
 { apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: logs },
-  spec: { podSelector: { matchLabels: { app: logs } }, policyTypes: [Ingress] } }
+  spec: { podSelector: { matchLabels: { app: logs } }, policyTypes: [Ingress, Egress],
+    egress: [{ to: [{ namespaceSelector: {} }] }] } }
 ---
 { apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: { name: shop },
   spec: { rules: [{ host: shop.test, http: { paths: [${['web', 'typo', 'old', 'logs'].map((name) => formatPath(name))}, ${formatPath('api', 81)}] } }] } }
