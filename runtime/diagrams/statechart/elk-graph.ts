@@ -24,6 +24,10 @@ const HASTY_OPTIONS = {
   'elk.layered.nodePlacement.bk.fixedAlignment': 'LEFTUP',
   'elk.layered.wrapping.multiEdge.improveWrappedEdges': 'false',
 }
+const ORDER_OPTIONS = {
+  'elk.layered.considerModelOrder.strategy': 'NODES_AND_EDGES',
+  'elk.layered.crossingMinimization.forceNodeModelOrder': 'true',
+}
 const REGIONS_PER_ROW = 4
 export const PADDING_PX = 12
 const HEADER_HEIGHT_PX = 32
@@ -174,7 +178,12 @@ function toElkGraph({ nodes, edges, isSlide }: StatechartView, style: LayoutStyl
     nodes.some(({ id }, i) => id === source && nodes[i + 1]?.id === target)
   return {
     id: 'view',
-    layoutOptions: { ...layoutOptions, 'elk.algorithm': 'layered', 'elk.hierarchyHandling': 'INCLUDE_CHILDREN' },
+    layoutOptions: {
+      ...layoutOptions,
+      ...(style.keepsOrder && ORDER_OPTIONS),
+      'elk.algorithm': 'layered',
+      'elk.hierarchyHandling': 'INCLUDE_CHILDREN',
+    },
     children: createChildren(undefined),
     edges: [...edges, ...listRankingEdges(nodes, edges), ...(stacksRegions ? listStackingEdges(nodes) : [])].map(
       (edge, i) => ({

@@ -12,6 +12,8 @@ export type LayoutStyle = typeof SPACIOUS & {
   readonly headers?: Readonly<Record<string, { readonly widthPx: number; readonly paddingPx: number }>>
   /** Wraps a long chain into rows, aiming at this ratio of width to height. */
   readonly aspectRatio?: number
+  /** Keeps the outermost boxes of each row in the order of the view, even if arrows then cross. */
+  readonly keepsOrder?: boolean
   /** Shortens the arrows as far as their heads allow. */
   readonly isCompact?: boolean
   /** Puts labels side by side with the smallest gap. */

@@ -11,6 +11,7 @@ import { renderSequenceMermaid } from '#runtime/diagrams/sequence/render-mermaid
 import { renderSequenceSvg } from '#runtime/diagrams/sequence/render-svg'
 import { layoutSequenceSlides } from '#runtime/diagrams/sequence/slide-layout'
 import { layoutStatechartView } from '#runtime/diagrams/statechart/layout'
+import { SPACIOUS } from '#runtime/diagrams/statechart/layout-style'
 import {
   renderStatechartSvg,
   type StatechartOverlay,
@@ -188,7 +189,10 @@ export async function drawArchitecture<Slide extends boolean | undefined = undef
     throw new DiagramOptionsError(`the filter matches no request between components${range}`)
   }
   if (options.format === 'mermaid') return renderArchitectureMermaid(view) as Drawing<Slide>
-  if (!options.slide) return renderStatechartSvg(await layoutStatechartView(view), options) as Drawing<Slide>
+  if (!options.slide) {
+    const layout = await layoutStatechartView(view, { ...SPACIOUS, keepsOrder: true })
+    return renderStatechartSvg(layout, options) as Drawing<Slide>
+  }
   const figures = (await layoutViewSlides(view)).map((layout) => toStatechartFigure(layout))
   return renderSlides(figures, options)
 }

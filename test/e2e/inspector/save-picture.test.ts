@@ -76,10 +76,12 @@ test('a statechart is saved with its marks, and copied as orrery draw prints it'
 
   await page.goto(`${url}#machine=deployment`)
   await expectText(page.locator('.canvas')).toContain('Create ReplicaSet')
+  expect(await saveSvg(page, 'statechart')).toMatch(/^<text class="heading"[^>]*>[^<]*Deployment/im)
   const { out } = await runCliCommand(drawCommand(), 'deployment', '--format', 'mermaid')
   expect(await copyMermaid(page, 'statechart')).toBe(out)
   await chooseForm(page, 'Full')
   await poll(() => page.locator('.canvas.whole').count()).toBe(0)
+  expect(await saveSvg(page, 'statechart')).toMatch(/^<text class="heading"[^>]*>deployment</m)
   expect(await copyMermaid(page, 'statechart')).toMatch(/^stateDiagram-v2\n.*choosingStrategy/s)
 })
 

@@ -68,6 +68,15 @@ test('system pods belong to the boxes of their programs', () => {
   expect(edges).toContainEqual(expect.objectContaining({ target: 'node:node-1/kube-proxy', labels: ['runs'] }))
 })
 
+test('the nodes are in order from left to right', async () => {
+  const cluster = createCluster({ nodes: 2, systemPods: true })
+  cluster.kubectl('create deployment web --image=nginx --replicas=3')
+  cluster.run('20s')
+  const svg = await drawArchitecture(cluster)
+  const titles = [...svg.matchAll(/ x="([\d.]+)"[^>]*>Node: (.*?)</g)].sort((a, b) => Number(a[1]) - Number(b[1]))
+  expect(titles.map(([, , node]) => node)).toEqual(['node-1', 'node-2'])
+})
+
 test('Mermaid has the frames in order, and the arrows', async () => {
   const text = await drawArchitecture(createCluster({ nodes: 2 }), { format: 'mermaid' })
   expect(text.match(/(?<=subgraph \w+\[").*(?="\])/g)).toEqual([

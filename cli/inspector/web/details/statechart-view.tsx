@@ -268,7 +268,7 @@ export function StatechartView(props: StatechartViewProps) {
         <SavePicture
           kind="statechart"
           name={statechart.id}
-          drawSvg={() => renderStatechartSvg(drawn.layout, { overlay: drawn.overlay }, caption)}
+          drawSvg={() => renderStatechartSvg(drawn.layout, { overlay: drawn.overlay }, caption, drawn.layout.title)}
           drawMermaid={() => drawMermaid(statechart, focus, chart.form)}
         />
       )}
