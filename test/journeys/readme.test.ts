@@ -27,7 +27,7 @@ async function orrery(line: string): Promise<CliResult> {
 
 test.each([
   ['draw kubelet', 'kubelet.svg', 'Mount volumes'],
-  ['draw deployment', 'deployment.svg', 'ReplicaSet'],
+  ['draw k8s/', 'application.svg', 'Deployment, 3 pods'],
   ['draw --lifecycle pods k8s/', 'pods.svg', 'ContainerCreating'],
   ['draw --sequence k8s/', 'sequence.svg', 'scheduler'],
 ])('orrery %s draws a diagram', async (command, file, label) => {
