@@ -6,7 +6,8 @@
 import type { ElkExtendedEdge, ElkNode } from 'elkjs'
 import type { Size } from '../svg.ts'
 import { LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
-import { findReachable, groupBySource, liftToSiblings } from './graph.ts'
+import { measureExits, wrapExit } from './exit-rows.ts'
+import { findReachable, groupBySource, type Link, liftToSiblings } from './graph.ts'
 import { measureEdgeLabel } from './labels.ts'
 import { type LayoutStyle, SPACIOUS } from './layout-style.ts'
 import type { StatechartView, StatechartViewEdge, StatechartViewNode } from './view.ts'
@@ -51,7 +52,11 @@ export interface ElkInput extends Pick<StatechartView, 'nodes' | 'edges'> {
 
 /** Returns the graph for ELK, and the nodes and edges of the view with their text wrapped into lines. */
 export function createElkInput(view: StatechartView, style: LayoutStyle): ElkInput {
-  const nodes = view.nodes.map((node) => ({ ...node, body: wrapBody(node, style) }))
+  const nodes = view.nodes.map((node) => ({
+    ...node,
+    body: wrapBody(node, style),
+    ...(node.exits && { exits: node.exits.map((exit) => wrapExit(exit, style.textWidthPx)) }),
+  }))
   const edges = view.edges.map((edge) => {
     const lines = edge.labels.map((label, i) => wrapLabel(i < edge.labels.length - 1 ? `${label};` : label, style))
     const transitionsByLabel = edge.transitionsByLabel?.flatMap((ids, i) => lines[i]?.map(() => ids) ?? [])
@@ -176,6 +181,12 @@ function toElkGraph({ nodes, edges, isSlide }: StatechartView, style: LayoutStyl
   const labelMarginPx = hasTransitionLabels && !isRoomScarce ? 8 : 4
   const isMainLine = ({ source, target }: StatechartViewEdge) =>
     nodes.some(({ id }, i) => id === source && nodes[i + 1]?.id === target)
+  const columnEdges = style.columns ? listColumnEdges(nodes, edges, style.columns) : []
+  const invisibleEdges = [
+    ...listRankingEdges(nodes, [...edges, ...columnEdges]),
+    ...(stacksRegions ? listStackingEdges(nodes) : []),
+    ...columnEdges,
+  ]
   return {
     id: 'view',
     layoutOptions: {
@@ -185,12 +196,10 @@ function toElkGraph({ nodes, edges, isSlide }: StatechartView, style: LayoutStyl
       'elk.hierarchyHandling': 'INCLUDE_CHILDREN',
     },
     children: createChildren(undefined),
-    edges: [...edges, ...listRankingEdges(nodes, edges), ...(stacksRegions ? listStackingEdges(nodes) : [])].map(
-      (edge, i) => ({
-        ...toElkEdge(edge, i, labelMarginPx),
-        ...(isSlide && isMainLine(edge) && { layoutOptions: KEEP_STRAIGHT }),
-      }),
-    ),
+    edges: [...edges, ...invisibleEdges].map((edge, i) => ({
+      ...toElkEdge(edge, i, labelMarginPx),
+      ...(isSlide && isMainLine(edge) && { layoutOptions: KEEP_STRAIGHT }),
+    })),
   }
 }
 
@@ -215,11 +224,39 @@ function listRankingEdges(
     const inward = edges.filter(({ target }) => parents.get(target) === group)
     starts.set(group, { initial, reachable: findReachable(groupBySource(inward), initial) })
   }
+  // Rows detach many states. An edge to each would take room, although most are below another state anyway.
+  const links = nodes.some(({ exits }) => exits !== undefined) ? listSiblingLinks(nodes, edges) : []
+  const below = new Set(links.filter(({ source }) => source.startsWith('state:')).map(({ target }) => target))
   return nodes.flatMap(({ id, parent }) => {
     const start = starts.get(parent)
     const isDetached = start !== undefined && id.startsWith('state:') && !start.reachable.has(id)
-    return isDetached ? createInvisibleEdge(start.initial, id) : []
+    return isDetached && !below.has(id) ? createInvisibleEdge(start.initial, id) : []
   })
+}
+
+/** Puts each state that no arrow enters, and the states to which it leads, at the foot of a column. */
+function listColumnEdges(
+  nodes: readonly StatechartViewNode[],
+  edges: readonly StatechartViewEdge[],
+  columns: number,
+): StatechartViewEdge[] {
+  const links = listSiblingLinks(nodes, edges)
+  const exits = groupBySource(links)
+  const entered = new Set(links.map(({ target }) => target))
+  const findFoot = (id: string): string => [...findReachable(exits, id)].at(-1) ?? id
+  const loose = nodes.filter(({ id, isRegion }) => id.startsWith('state:') && !isRegion && !entered.has(id))
+  return [...Map.groupBy(loose, ({ parent }) => parent)].flatMap(([group, states]) => {
+    const start = nodes.find(({ kind, parent }) => kind === 'initial' && parent === group)
+    return states.flatMap(({ id }, i) => {
+      const above = states[i - columns] ?? start
+      return above === undefined ? [] : createInvisibleEdge(findFoot(above.id), id)
+    })
+  })
+}
+
+function listSiblingLinks(nodes: readonly StatechartViewNode[], edges: readonly StatechartViewEdge[]): Link[] {
+  const parents = new Map(nodes.map(({ id, parent }) => [id, parent]))
+  return edges.map((edge) => liftToSiblings(edge, parents)).filter(({ source, target }) => source !== target)
 }
 
 /** Puts each open region below the previous one, and then the collapsed ones in rows. */
@@ -261,9 +298,11 @@ export const getTrimPx = ({ hasLowBoxes }: LayoutStyle): number => (hasLowBoxes 
 function measureNode(node: StatechartViewNode, style: LayoutStyle): Size {
   if (node.kind === 'initial') return { width: 14, height: 14 }
   if (node.kind === 'history') return { width: HEADER_HEIGHT_PX, height: HEADER_HEIGHT_PX }
+  const exits = measureExits(node.exits)
+  const bodyPx = node.body.length === 0 ? 0 : node.body.length * LINE_HEIGHT_PX + 4
   return {
-    width: Math.max(60, measureTitle(node), ...node.body.map((line) => measureText(line))) + 2 * PADDING_PX,
-    height:
-      HEADER_HEIGHT_PX - 2 * getTrimPx(style) + (node.body.length === 0 ? 0 : node.body.length * LINE_HEIGHT_PX + 4),
+    width:
+      Math.max(60, measureTitle(node), ...node.body.map((line) => measureText(line)), exits.width) + 2 * PADDING_PX,
+    height: HEADER_HEIGHT_PX - 2 * getTrimPx(style) + bodyPx + exits.height,
   }
 }

@@ -9,6 +9,7 @@ import { readSvgSize, type Size } from '../svg.ts'
 import { FONT_SIZE_PX } from '../text.ts'
 import {
   isLargeView,
+  layoutIfTangled,
   layoutLargeView,
   layoutStatechart,
   layoutStatechartView,
@@ -65,7 +66,10 @@ async function layoutStatechartToFit(
 ): Promise<StatechartLayout> {
   if (isDrawnByLevel(statechart, focus)) return layoutStatechart(statechart, { focus, namesAllEvents: true, revealed })
   const view = createStatechartView(statechart, { focus, namesAllEvents: true })
-  return layoutViewToFit(view, getRoomAboveNotes(view, panel))
+  const room = getRoomAboveNotes(view, panel)
+  const fitted = view.edges.length <= MAX_LEGIBLE_EDGES ? await layoutViewToFit(view, room) : undefined
+  if (fitted && getScale(fitted, room) >= MIN_LEGIBLE_SCALE) return fitted
+  return (await layoutIfTangled(view))?.layout ?? fitted ?? layoutViewToFit(view, room)
 }
 
 const getRoomAboveNotes = ({ notes }: StatechartView, { width, height }: Size): Size => ({

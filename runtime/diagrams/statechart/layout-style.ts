@@ -24,6 +24,8 @@ export type LayoutStyle = typeof SPACIOUS & {
   readonly hasLowBoxes?: boolean
   /** Makes a greater effort to avoid crossings, starting from this random seed. */
   readonly seed?: number
+  /** Puts the states that no arrow enters below the others, in this many columns. */
+  readonly columns?: number
   /** Leaves out the refinements that take ELK long. */
   readonly isHasty?: boolean
 }

@@ -4,14 +4,14 @@
  * - the whole statechart;
  * - the statechart without the states and transitions that are marked as side paths, unless an overlay shows a run;
  * - an overview in which compound states are collapsed into one box each, followed by slides for their insides. An
- *   overview that is still too large is split over several slides.
+ *   overview that is still too large is split over several slides. If it is a tangle, rows replace most of its arrows.
  */
 
 import { fitsOnSlide, getSlideScale, MIN_SCALE, splitIntoSlidesAsync } from '../slides.ts'
 import { requireDrawableSelection, requireFewEnoughArrows } from './arrow-limit.ts'
 import { estimateLayout } from './estimate.ts'
 import { createOverlaidStepsView, type FlowOptions } from './flow.ts'
-import { layoutStatechartView, type StatechartLayout } from './layout.ts'
+import { layoutIfTangled, layoutStatechartView, type StatechartLayout } from './layout.ts'
 import { type LayoutStyle, SPACIOUS } from './layout-style.ts'
 import { isWithinState, type Statechart } from './model.ts'
 import { createSelectedStepsView, omitSidePaths } from './slide.ts'
@@ -22,6 +22,7 @@ import {
   type StatechartViewEdge,
   type StatechartViewNode,
   type ViewSelection,
+  type WrittenExit,
 } from './view.ts'
 
 /** The first style that reaches this scale is taken. Its text is 16 px high. */
@@ -100,10 +101,11 @@ function areEdgesAttached({ nodes, edges }: StatechartLayout): boolean {
   return edges.every(({ source, target, points }) => touches(source, points[0]) && touches(target, points.at(-1)))
 }
 
-/** An arrow, a box that has none, or a footnote about the whole view. */
+/** An arrow, a row, a box that has neither, or a footnote about the whole view. */
 interface GraphPart {
   readonly node?: StatechartViewNode
   readonly edge?: StatechartViewEdge
+  readonly exit?: WrittenExit
   readonly note?: StatechartView['notes'][number]
 }
 
@@ -113,9 +115,11 @@ export async function layoutViewSlides(view: StatechartView, styles = STYLES): P
   const whole = await layoutLargest(view, styles)
   if (fitsOnSlide(whole)) return [whole]
   const listParts = (node: StatechartViewNode): GraphPart[] => {
-    const exits = view.edges.filter(({ source }) => source === node.id)
+    const rows = (node.exits ?? []).map((exit) => ({ node, exit }))
+    const arrows = view.edges.filter(({ source }) => source === node.id).map((edge) => ({ node, edge }))
+    const exits = [...rows, ...arrows]
     const isDrawnAnyway = node.kind === 'group' || view.edges.some(({ target }) => target === node.id)
-    return exits.length > 0 || isDrawnAnyway ? exits.map((edge) => ({ node, edge })) : [{ node }]
+    return exits.length > 0 || isDrawnAnyway ? exits : [{ node }]
   }
   const notes = view.notes.filter(({ nodes }) => nodes === undefined).map((note) => ({ note }))
   const parts: GraphPart[] = [...notes, ...view.nodes.flatMap(listParts)]
@@ -141,18 +145,22 @@ export async function layoutViewSlides(view: StatechartView, styles = STYLES): P
   return slides
 }
 
-/** A state whose arrows are on another slide becomes a reference. */
+/** A state whose arrows and rows are on another slide becomes a reference. */
 function selectParts(view: StatechartView, parts: readonly GraphPart[]): StatechartView {
   const edges = parts.flatMap(({ edge }) => edge ?? [])
   const ids = new Set(parts.flatMap(({ node, edge }) => [node?.id, edge?.target]))
   for (const id of ids) ids.add(view.nodes.find((node) => node.id === id)?.parent)
-  const leaves = (id: string, among: readonly StatechartViewEdge[]) => among.some(({ source }) => source === id)
   const nodes = view.nodes
     .filter(({ id }) => ids.has(id))
-    .map((node): StatechartViewNode => {
-      const isElsewhere = node.state !== undefined && leaves(node.id, view.edges) && !leaves(node.id, edges)
+    .map(({ exits, ...node }): StatechartViewNode => {
+      const own = parts.filter((part) => part.node?.id === node.id)
+      const rows = own.flatMap(({ exit }) => exit ?? [])
+      if (rows.length > 0) return { ...node, exits: rows }
+      const canBeLeft = exits !== undefined || view.edges.some(({ source }) => source === node.id)
+      const isElsewhere = canBeLeft && own.length === 0
       const isBox = node.kind !== 'group' && node.kind !== 'reference'
-      return isElsewhere && isBox ? { ...node, kind: 'reference', title: `to ${node.state.name}`, body: [] } : node
+      if (node.state === undefined || !isElsewhere || !isBox) return node
+      return { ...node, kind: 'reference', title: `to ${node.state.name}`, body: [] }
     })
   const isDrawn = (id: string) => nodes.some((node) => node.id === id && node.kind !== 'reference')
   const notes = view.notes.filter((note) => note.nodes?.some(isDrawn) ?? parts.some((part) => part.note === note))
@@ -217,7 +225,8 @@ async function layoutLevels(
   const overview = createView(1)
   const whole = listCollapsed([overview]).length > 0 ? await layoutLargest(createView(depth)) : undefined
   if (whole !== undefined && fitsOnSlide(whole)) return [whole]
-  let slides = await layoutViewSlides(overview)
+  const clarified = fitsOnSlide(await layoutLargest(overview)) ? undefined : await layoutIfTangled(overview)
+  let slides = await layoutViewSlides(clarified?.view ?? overview)
   const opened: string[] = []
   // An overview on one slide may have room to show the children of some collapsed states after all.
   for (const path of slides.length === 1 ? listCollapsed(slides) : []) {

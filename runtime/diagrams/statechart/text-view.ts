@@ -1,7 +1,7 @@
 /** Chooses the states that a statechart shows in the language of another diagram tool, such as Mermaid. */
 import { hasTooManyArrows } from './arrow-limit.ts'
 import { createMainFlowView, type FlowOptions } from './flow.ts'
-import { layoutStatechart } from './layout.ts'
+import { chooseView } from './layout.ts'
 import type { Statechart } from './model.ts'
 import { createTextSlideView } from './slide-layout.ts'
 import { createStatechartView, type StatechartView, type ViewSelection } from './view.ts'
@@ -27,7 +27,7 @@ export async function createTextView(
   const overview = createStatechartView(statechart, { ...options, depth: 1 })
   if (hasTooManyArrows(overview)) return overview
   // Only a layout tells which states the overview has room to open.
-  const { nodes } = await layoutStatechart(statechart, options)
+  const { nodes } = (await chooseView(statechart, options)).view
   const opened = nodes.filter(({ kind }) => kind === 'group').flatMap(({ state }) => state?.path ?? [])
   return createStatechartView(statechart, { ...options, depth: 1 }, opened)
 }

@@ -51,14 +51,9 @@ const describe = (config: object) => describeStatechart(createMachine({ id: 'sam
 test.each([
   ['a chain that no style fits on a page', createChain(20)],
   [
-    '100 states that each lead far back',
-    createStates(100, (i) => ({ on: { next: `s${(i + 1) % 100}`, back: `s${i >> 1}` } })),
-  ],
-  [
     '20 states with many crossings',
     createStates(20, (i) => ({ on: { next: `s${(i + 1) % 20}`, jump: `s${(i * 7 + 3) % 20}` } })),
   ],
-  ['a hub with 80 spokes', createHub(81)],
   ['100 nested states', createNested(10)],
 ])('%s takes one layout, which has no defect but its width', async (_, config) => {
   const layout = await layoutStatechart(describe(config), { depth: Infinity })
@@ -66,8 +61,26 @@ test.each([
   expect(findGeometryDefects(layout).filter((defect) => !defect.includes('below 11 px'))).toEqual([])
 })
 
-test('a large hub runs sideways, so that it fits a screen', async () => {
-  expect((await layoutStatechart(describe(createHub(81)))).width).toBeLessThan(1_440)
+test.each([
+  [
+    '100 states that each lead far back',
+    2,
+    createStates(100, (i) => ({ on: { next: `s${(i + 1) % 100}`, back: `s${i >> 1}` } })),
+  ],
+  [
+    '12 states that each lead to all later ones',
+    2,
+    createStates(12, (i) => ({
+      on: Object.fromEntries(
+        Array.from({ length: 11 - i }, (_, j) => [`skip from ${i} over ${j} steps of the wizard`, `s${i + j + 1}`]),
+      ),
+    })),
+  ],
+  ['a hub with 80 spokes', 3, createHub(81)],
+])('a tangle of %s takes %i layouts, and then has no defect', async (_, count, config) => {
+  const layout = await layoutStatechart(describe(config), { depth: Infinity })
+  expect(cache.size).toBe(count)
+  expect(findGeometryDefects(layout)).toEqual([])
 })
 
 test('styles that give ELK the same graph share a layout', async () => {
