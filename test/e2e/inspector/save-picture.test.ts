@@ -121,7 +121,9 @@ test('the Map is saved with what is scrolled out of sight, and the timeline with
   const timeline = await saveSvg(page, 'timeline')
   for (const text of ['kubelet', 'web', 'web-A1', 'web-B6']) expect(timeline).toContain(`>${text}<`)
   expect(timeline).toMatch(
-    new RegExp(`class="cursor taken" data-step="${trace.steps.length - 1}".*>The moment shown: `),
+    new RegExp(
+      `class="cursor taken" data-step="${trace.steps.length - 1}".*<text[^>]*>at [\\d.]+s: The moment shown →<`,
+    ),
   )
 
   // A phone's limit on the area of a canvas shows only in that nothing is drawn.

@@ -1,6 +1,5 @@
 /** Chooses the rows of the Timeline pane. */
 
-import { formatSimulatedTime } from '#actor-model/options/duration'
 import type { TimelineDiagram, TimelineLane } from '#runtime/diagrams/timeline/types'
 import { createActorLane, listComponentLanes } from '#runtime/inspection/pictures/component-lanes'
 import { listNodeLanes } from '#runtime/inspection/pictures/object-lanes'
@@ -70,6 +69,6 @@ export function createSavedTimeline(trace: ClusterTrace, rows: readonly LaneRow[
   ]
   const sections = [...added.filter(({ lanes }) => lanes.length > 0), ...diagram.sections]
   const atMs = trace.getTimeMs(step)
-  const cursor = { kind: 'cursor', step, atMs, label: `The moment shown: ${formatSimulatedTime(atMs)}` } as const
+  const cursor = { kind: 'cursor', step, atMs, label: 'The moment shown' } as const
   return shortenTimelineNames(trace, { ...diagram, sections, marks: [...diagram.marks, cursor] })
 }
