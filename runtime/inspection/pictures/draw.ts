@@ -5,13 +5,13 @@ import { checkArguments } from '#actor-model/options/arguments'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { openObject, optionsObjectSchema, stringSchema } from '#actor-model/options/schema'
 import { getWorkingActor, resolveComponentName } from '#runtime/cluster-state/names/component-name'
-import { renderArchitectureMermaid } from '#runtime/diagrams/architecture-mermaid'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { renderSequenceMermaid } from '#runtime/diagrams/sequence/render-mermaid'
 import { renderSequenceSvg } from '#runtime/diagrams/sequence/render-svg'
 import { layoutSequenceSlides } from '#runtime/diagrams/sequence/slide-layout'
 import { layoutStatechartView } from '#runtime/diagrams/statechart/layout'
 import { SPACIOUS } from '#runtime/diagrams/statechart/layout-style'
+import { renderArchitectureMermaid } from '#runtime/diagrams/statechart/render-flowchart'
 import {
   renderStatechartSvg,
   type StatechartOverlay,

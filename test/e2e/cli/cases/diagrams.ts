@@ -55,6 +55,12 @@ const DRAW: readonly Case[] = [
     control: ['--focus=open'],
   },
   {
+    command: 'draw door.ts --out=door.svg',
+    files: { ...DOOR, 'door.svg': '<svg/>' },
+    exitCode: 1,
+    flags: { '--check': ({ output }) => expect(output).toContain('door.svg is out of date') },
+  },
+  {
     command: 'draw deployment',
     flags: { '--slide': prints(/^<svg[^>]* width="1280" height="720".*This is the main flow/s) },
   },

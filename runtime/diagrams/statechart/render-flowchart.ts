@@ -1,6 +1,6 @@
 /** Renders the frames, boxes and arrows of an architecture as a Mermaid flowchart. */
-import { escapeMermaid } from './escape.ts'
-import type { StatechartView, StatechartViewEdge, StatechartViewNode } from './statechart/view.ts'
+import { escapeMermaid } from '../escape.ts'
+import type { StatechartView, StatechartViewEdge, StatechartViewNode } from './view.ts'
 
 const quote = (lines: readonly string[]): string => `"${lines.map((line) => escapeMermaid(line)).join('<br>')}"`
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`)
