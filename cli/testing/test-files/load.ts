@@ -46,7 +46,7 @@ export type LoadedModel = LoadedScenario & { readonly model: NonNullable<LoadedS
 
 export const isLoadedModel = (test: LoadedScenario | undefined): test is LoadedModel => test?.model !== undefined
 
-interface LoadFlags extends InputFlags, ConfigFlag {
+export interface LoadFlags extends InputFlags, ConfigFlag {
   readonly operator?: string | undefined
   /** Whether a file of vitest or `node:test` gets nothing from the config file, as under its runner. */
   readonly imitatesTestRunner?: boolean
