@@ -96,7 +96,7 @@ export const defineCommand = (beforeConfig: CommandHook) =>
     )
     .option(
       '--out <path>',
-      'the output file, or with --all a folder (default: standard output). In a Markdown file, only the picture below the line <!-- orrery draw ARGUMENTS --> is written',
+      'the output file, or with --all a folder (default: standard output). In a Markdown file, only the picture below the comment with this command is written',
     )
     .option('--check', 'write nothing, and exit with 1 if the picture in the file of --out is out of date')
     .optionsGroup(HELP_TOPICS.drawing.heading)
