@@ -157,19 +157,25 @@ function startsEmpty(
 }
 
 /** Whether the same files are now mounted at another path, and a variable, flag or file points there. */
-const isRemountedAtConfiguredPath = (pair: ContainerPair, from: StorageLocation): boolean =>
-  (pair.after.container.volumeMounts ?? []).some(
+function isRemountedAtConfiguredPath(pair: ContainerPair, oldPath: string, from: StorageLocation): boolean {
+  const values = (pair.after.settings ?? []).map(({ value }) => value)
+  // A setting that still points into the old path no longer finds its files, whatever else is configured.
+  const usesOldPath = values.some((value) => value === oldPath || value.startsWith(`${oldPath}/`))
+  const isConfigured = (path: string): boolean =>
+    (values.includes(path) && !usesOldPath) ||
+    listSettingChanges(pair).some(({ after }) => after?.kind !== 'image' && after?.value.includes(path))
+  return (pair.after.container.volumeMounts ?? []).some(
     ({ mountPath }) =>
       describeLocation(findStorageLocation(pair.after, mountPath)) === describeLocation(from) &&
-      (pair.after.settings?.some(({ value }) => value === mountPath) ||
-        listSettingChanges(pair).some(({ after }) => after?.kind !== 'image' && after?.value.includes(mountPath))),
+      isConfigured(mountPath),
   )
+}
 
 /** Lists the paths that were on a claim, and now lead to a disk without that data. */
 export const listEmptiedMounts = (deployed: DeployedApplication<ClusterView>) =>
   pairContainers(deployed).flatMap((pair) =>
     listMovedMounts(pair)
-      .filter(({ from, to }) => startsEmpty(deployed, from, to) && !isRemountedAtConfiguredPath(pair, from))
+      .filter(({ path, from, to }) => startsEmpty(deployed, from, to) && !isRemountedAtConfiguredPath(pair, path, from))
       .map(({ path, from, to }) => ({ ...pair, path, from: describeLocation(from), to: describeLocation(to) })),
   )
 

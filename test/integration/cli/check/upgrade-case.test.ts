@@ -273,6 +273,16 @@ describe('the verdict', () => {
     expect(await runCase()).toEqual({ status: 'passed', text: expect.stringMatching(warning) })
   })
 
+  test('a claim that moves loses its data if a setting still points at the old path', async () => {
+    const env = '"env":[{"name":"DATA","value":"/data/db"},{"name":"BACKUP","value":"/srv"}]'
+    const text = JSON.stringify(deployment({ claim: 'a' })).replace('"image"', `${env},"image"`)
+    commit({ ...config(), 'k8s/web.yaml': text, 'k8s/claim.yaml': claim('a') })
+    for (const path of ['/srv', '/data/db']) {
+      write({ 'k8s/web.yaml': text.replace('"/data"', `"${path}"`) })
+      expect(await runCase(), path).toEqual({ status: 'failed', text: expect.stringContaining('empty-disk') })
+    }
+  })
+
   test('a changed Job that no tool manages is a warning, and hides no lost data', async () => {
     commit({ ...config(), ...web({ claim: 'a' }), 'k8s/rest.yaml': [claim('a'), job('migrate:1')] })
     write({ ...web({ claim: 'b' }), 'k8s/rest.yaml': [claim('b'), job('migrate:2')] })
