@@ -55,11 +55,13 @@ export function prepareOutput(
   const isImage = format === 'svg' || format === 'png'
   if (!isImage && !BLOCK_FORMATS.includes(format))
     throw new InvalidInputError(`a Markdown page cannot show ${format}; use ${BLOCK_FORMATS.join(', ')}, svg or png`)
-  const page = new MarkdownPage(out, command)
-  if (!isImage) return async (drawing) => saveOrCheck(command, renderCodeBlock(drawing, format, page))
+  // The page is read again before it is written, because an editor or another command may change it meanwhile.
+  const readPage = () => new MarkdownPage(out, command)
+  const image = readPage().locateImage(EXTENSIONS_BY_FORMAT[format])
+  if (!isImage) return async (drawing) => saveOrCheck(command, renderCodeBlock(drawing, format, readPage()))
   return async (drawing) => {
-    const files = await renderFiles(drawing, format, page.locateImage(EXTENSIONS_BY_FORMAT[format]), inputs)
-    return saveOrCheck(command, files.set(out, page.withImages(view, [...files.keys()])))
+    const files = await renderFiles(drawing, format, image, inputs)
+    return saveOrCheck(command, files.set(out, readPage().withImages(view, [...files.keys()])))
   }
 }
 

@@ -74,6 +74,17 @@ describe('a Markdown page', () => {
     expect(read('page.md')).toContain('SLAM')
   })
 
+  test('keeps an edit that is made while the picture is drawn', async () => {
+    const source = `import { appendFileSync } from 'node:fs'
+import { createMachine } from 'xstate'
+appendFileSync('page.md', 'An edit')
+export default createMachine({ initial: 'on', states: { on: {} } })`
+    writeFileSync('slow.ts', source)
+    writeFileSync('page.md', '<!-- orrery draw slow.ts -->\n')
+    await draw('slow.ts --out page.md')
+    expect(read('page.md')).toMatch(/stateDiagram.*An edit$/s)
+  })
+
   test('is created if it does not exist', async () => {
     await draw('door.json --out new/page.md')
     expect(read('new/page.md')).toBe(`${MARKER}\n\n${block}\n`)
