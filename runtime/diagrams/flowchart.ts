@@ -42,6 +42,22 @@ export interface Flowchart {
   readonly legend: readonly string[]
 }
 
+type Redact = (text: string) => string
+
+/** Hides secret values before the texts are wrapped or escaped, after which a filter would miss them or break the syntax. */
+export function redactFlowchart(chart: Flowchart, redact: Redact): Flowchart {
+  const redactText = ({ lines, problems }: FlowchartText): FlowchartText => ({
+    lines: lines.map(redact),
+    problems: problems.map(redact),
+  })
+  return {
+    ...chart,
+    boxes: chart.boxes.map((box) => ({ ...box, ...redactText(box), title: redact(box.title) })),
+    arrows: chart.arrows.map((arrow) => ({ ...arrow, ...redactText(arrow) })),
+    legend: chart.legend.map(redact),
+  }
+}
+
 const MARGIN_PX = 14
 const PADDING_PX = 8
 const GAP_PX = 16
@@ -231,12 +247,13 @@ export async function renderFlowchartSvg(chart: Flowchart, theme?: DiagramTheme)
 const MERMAID_PROBLEM_STYLE = 'stroke:#e5484d,stroke-width:3px'
 
 /** The ids come from the titles, so that a new box adds lines to the text and does not renumber the others. */
-function createMermaidIds(boxes: readonly FlowchartBox[]): Map<string, string> {
+function createMermaidIds(boxes: readonly FlowchartBox[], redact: Redact): Map<string, string> {
+  const toId = (text: string): string => text.replaceAll(/[\W_]+/g, '_')
   const counts = new Map<string, number>()
   return new Map(
     boxes.map(({ id, title }) => {
       // The prefix keeps an id from being a keyword such as `end`.
-      const name = `n_${title.replaceAll(/[\W_]+/g, '_')}`
+      const name = toId(`n_${redact(toId(title))}`)
       const count = (counts.get(name) ?? 0) + 1
       counts.set(name, count)
       return [id, count === 1 ? name : `${name}__${count}`]
@@ -244,8 +261,9 @@ function createMermaidIds(boxes: readonly FlowchartBox[]): Map<string, string> {
   )
 }
 
-export function renderFlowchartMermaid({ boxes, arrows, legend }: Flowchart): string {
-  const ids = createMermaidIds(boxes)
+/** @param redact Is applied to the ids, in which a name that is exempt from redaction has another spelling. */
+export function renderFlowchartMermaid({ boxes, arrows, legend }: Flowchart, redact: Redact = String): string {
+  const ids = createMermaidIds(boxes, redact)
   const escapeLines = ({ lines, problems }: FlowchartText) => [...lines, ...problems].map((line) => escapeMermaid(line))
   const renderNode = (box: FlowchartBox): string => {
     const text = `"${[`<b>${escapeMermaid(box.title)}</b>`, ...escapeLines(box)].join('<br>')}"`

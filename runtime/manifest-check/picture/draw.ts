@@ -5,7 +5,7 @@ import { checkArguments } from '#actor-model/options/arguments'
 import { optionsObjectSchema } from '#actor-model/options/schema'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
-import { renderFlowchartMermaid, renderFlowchartSvg } from '#runtime/diagrams/flowchart'
+import { redactFlowchart, renderFlowchartMermaid, renderFlowchartSvg } from '#runtime/diagrams/flowchart'
 import { checkDiagramOptions, type PageOptions } from '#runtime/diagrams/steps'
 import type { DowntimeTable } from '../downtime/types.ts'
 
@@ -38,7 +38,11 @@ export async function drawApplication(cluster: Cluster, options: DrawApplication
     throw new DiagramOptionsError('drawApplication needs a cluster, such as the result of createCluster(app)')
   // Whoever imports this module only to draw a machine does not need to load the simulator.
   const { describeApplication } = await import('./describe.ts')
-  const chart = describeApplication(cluster, options.downtime)
+  const { getRedactor } = await import('#runtime/inspection/redaction/cluster-redactor')
+  // The path of a webhook, for example, may be a token.
+  const { redactText } = getRedactor(cluster)
+  const chart = redactFlowchart(describeApplication(cluster, options.downtime), redactText)
   if (chart.boxes.length === 0) throw new DiagramOptionsError('there is no workload, Service or route to draw')
-  return options.format === 'mermaid' ? renderFlowchartMermaid(chart) : renderFlowchartSvg(chart, options.theme)
+  if (options.format === 'mermaid') return renderFlowchartMermaid(chart, redactText)
+  return renderFlowchartSvg(chart, options.theme)
 }

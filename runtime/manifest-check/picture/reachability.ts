@@ -120,7 +120,7 @@ export class Reachability {
 
   private isScaledToZero(key: string): boolean {
     const workload = this.graph.nodes.get(key)?.object as Deployment | undefined
-    return workload?.spec.replicas === 0 && findScaling(this.list, workload)?.min !== 0
+    return workload?.spec.replicas === 0 && findScaling(this.list, workload) === undefined
   }
 
   private listTargets(service: Service, ports: readonly core.ServicePort[]): Target[] {

@@ -27,8 +27,9 @@ const KEDA_DEFAULTS = { min: 0, max: 100 }
 
 const formatPods = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`
 
-/** Returns the range of replicas of a workload that has an autoscaler. */
-export function findScaling(list: ListObjects, { kind, metadata }: ApiObject) {
+/** Returns the range of replicas of a workload that an autoscaler acts on. */
+export function findScaling(list: ListObjects, workload: ApiObject) {
+  const { kind, metadata } = workload
   const findSpec = (resource: string) =>
     (list(resource) as Autoscaler[]).find(({ metadata: { namespace }, spec }) => {
       const { kind: targetKind = 'Deployment', name } = spec?.scaleTargetRef ?? {}
@@ -37,7 +38,10 @@ export function findScaling(list: ListObjects, { kind, metadata }: ApiObject) {
   const keda = findSpec('scaledobjects.keda.sh')
   if (keda) return { min: keda.minReplicaCount ?? KEDA_DEFAULTS.min, max: keda.maxReplicaCount ?? KEDA_DEFAULTS.max }
   const hpa = findSpec('horizontalpodautoscalers.autoscaling')
-  return hpa && { min: hpa.minReplicas ?? 1, max: hpa.maxReplicas ?? 1 }
+  const { minReplicas: min = 1, maxReplicas: max = 1 } = hpa ?? {}
+  // Unlike KEDA, a HorizontalPodAutoscaler leaves a workload without replicas alone.
+  const isPaused = (workload as StatefulSet).spec.replicas === 0 && min > 0
+  return hpa === undefined || isPaused ? undefined : { min, max }
 }
 
 export function describeSize(list: ListObjects, workload: ApiObject): string {
@@ -54,8 +58,6 @@ export function describeSize(list: ListObjects, workload: ApiObject): string {
   }
   const { replicas = 1 } = (workload as StatefulSet).spec
   const { min = replicas, max = replicas } = findScaling(list, workload) ?? {}
-  // A HorizontalPodAutoscaler leaves a workload without replicas alone.
-  if (replicas === 0 && min > 0) return `${kind}, 0 pods`
   return `${kind}, ${min === max ? '' : `${min} to `}${formatPods(max)}`
 }
 

@@ -155,6 +155,34 @@ describe('a cluster', () => {
     expect(await draw()).toBe(before)
   })
 
+  test('counts on KEDA, but not on a HorizontalPodAutoscaler, to start a workload without replicas', () => {
+    const copy = cluster.fork()
+    const describeOld = (): string[] => {
+      const chart = describeApplication(copy)
+      return [...listBoxes(chart), ...listArrows(chart)].filter((text) => text.includes('old'))
+    }
+    const before = describeOld()
+    copy.apply(`{ apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: { name: old },
+      spec: { scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: old }, maxReplicas: 3 } }`)
+    expect(describeOld()).toEqual(before)
+    copy.apply(`{ apiVersion: keda.sh/v1alpha1, kind: ScaledObject, metadata: { name: old },
+      spec: { scaleTargetRef: { name: old }, minReplicaCount: 1, maxReplicaCount: 3 } }`)
+    expect(describeOld()).toEqual(['old | Deployment, 1 to 3 pods | Service, port 80', 'shop → old shop.test/old'])
+  })
+
+  test("hides a Secret's value in a path or a host, also in the ids of Mermaid", async () => {
+    const copy = cluster.fork()
+    copy.apply(`{ apiVersion: v1, kind: Secret, metadata: { name: bot }, stringData: { TOKEN: k7x9q2w4z8, USER: rabbitmq } }
+---
+{ apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: { name: rabbitmq-hook },
+  spec: { rules: [{ http: { paths: [${formatPath('web').replace('/web', '/k7x9q2w4z8')}] } }] } }
+---${formatServer('bot', { env: { QUEUE_URL: 'amqp://rabbitmq.example.com' } })}`)
+    const mermaid = await drawApplication(copy, { format: 'mermaid' })
+    expect(mermaid).toContain('n_redacted_hook -->|"/#60;redacted#62;"| n_web')
+    expect(mermaid).toContain('n_redacted_example_com(["<b>#60;redacted#62;.example.com</b>"])')
+    expect(await drawApplication(copy)).not.toContain('k7x9q2w4z8')
+  })
+
   test('gives eight callers a line each, and seven an arrow each', () => {
     const copy = cluster.fork()
     const addCaller = (i: number) =>
