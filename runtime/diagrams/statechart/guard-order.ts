@@ -62,8 +62,10 @@ function rewriteDecision(branches: Run, { showsActions, joinsBranches }: GuardOr
     guarded.some((second) => getOutcome(first) !== getOutcome(second) && !areExclusive(first.guard, second.guard)),
   )
   if (!dependsOnOrder) return runs.flat()
-  return runs.flatMap((run, i) =>
-    run.map((branch) =>
+  // Branches whose guards were joined have one label, and so share its number.
+  const labelled = runs.flatMap((run) => groupBy(run, ({ guard = 'else' }) => guard))
+  return labelled.flatMap((same, i) =>
+    same.map((branch) =>
       isGuarded(branch) ? { ...branch, guard: `${formatOrdinal(i + 1)}: ${branch.guard}` } : branch,
     ),
   )

@@ -30,7 +30,7 @@ test.each<[string, Branch[], string[]]>([
       ['b', 'x'],
       ['c', 'y'],
     ],
-    ['go [1st: a]', 'go [1st: b]', 'go [2nd: c]'],
+    ['go [1st: a]', 'go [2nd: b]', 'go [3rd: c]'],
   ],
   [
     'share a state around another',
