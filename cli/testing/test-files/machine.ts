@@ -106,11 +106,19 @@ function chooseMachine(
   if (machines.length === 0)
     throw new InvalidInputError(
       `${file}: has no XState 5 machine; export the result of createMachine, or pass it to testModel. ` +
-        `If an exported function returns it, write ${file}#FUNCTION. ` +
+        suggestFactories(file, exported) +
         'To draw the run of a scenario, use orrery draw with --timeline, --sequence or --lifecycle.',
     )
   const names = [...candidates.keys()].map((key) => `${file}#${key}`)
   throw new InvalidInputError(`${file}: choose a machine: ${names.join(', ')}`)
+}
+
+/** Returns a sentence that names the exported functions, if there are any. None is called unasked. */
+function suggestFactories(file: string, exported: unknown): string {
+  const names = listExports(exported).flatMap(([name, value]) => (typeof value === 'function' ? `${file}#${name}` : []))
+  if (names.length === 0) return ''
+  const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(names)
+  return `If an exported function returns it, write ${alternatives}. `
 }
 
 /** Lists the exports by name, with the machine of each model in its place. */
