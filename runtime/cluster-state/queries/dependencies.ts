@@ -123,18 +123,24 @@ function hasCustomScheme({ scheme, port, host, text }: HostMention): boolean {
 }
 
 /** Whether the form of the word, or the name of its setting, shows that it is an address in the cluster. */
-function isAddress(mention: HostMention, service: Service | undefined, owner: ApiObject, all: readonly Service[]) {
+function isAddress(
+  mention: HostMention,
+  service: Service | undefined,
+  owner: ApiObject,
+  all: readonly Service[],
+  isAddressName: typeof isAddressVariable,
+) {
   const { kind, name, text, scheme, host, port, prefix } = mention
   if (!mayBeDestination(mention)) return false
   const isClusterName = SERVICE_SUFFIX.test(host)
-  const isLocalName = kind === 'variable' && !host.includes('.') && (isAddressVariable(name) || scheme === 'http')
+  const isLocalName = kind === 'variable' && !host.includes('.') && (isAddressName(name) || scheme === 'http')
   if (scheme ?? port) return service !== undefined || isClusterName || (isLocalName && !hasCustomScheme(mention))
   // A server's own name in a setting such as `host:` says where the server listens, so it is not a dependency.
   const namesOtherWorkload = service !== undefined && !selectsPod(service, owner as Pod)
   if (namesOtherWorkload && isClusterName) return true
-  if (kind !== 'variable') return namesOtherWorkload && isAddressVariable(TRAILING_KEY.exec(prefix)?.[1])
+  if (kind !== 'variable') return namesOtherWorkload && isAddressName(TRAILING_KEY.exec(prefix)?.[1])
   const isServiceName = service !== undefined || isClusterName || all.some(({ metadata }) => metadata.name === host)
-  return isAddressVariable(name) && text === host && isServiceName
+  return isAddressName(name) && text === host && isServiceName
 }
 
 /** Whether a host that replaces an address is still meant for the cluster, as `bd` or `db.shpo` is for `db.shop`. */
@@ -147,12 +153,14 @@ function isVariantOf(host: string, { service }: Dependency): boolean {
  * Finds the in-cluster TCP addresses in the texts of an object.
  *
  * @param previous The addresses of the base. They are recognized even if their Service is gone, or their host is wrong.
+ * @param isAddressName Whether the name of a setting suggests that its value is an address.
  */
 export function findAddresses(
   texts: ConfigurationText[],
   owner: ApiObject,
   services: readonly Service[],
   previous: readonly Dependency[] = [],
+  isAddressName = isAddressVariable,
 ): Dependency[] {
   const mentions = texts
     .filter((each) => !listsCertificateNames(each, texts))
@@ -177,7 +185,7 @@ export function findAddresses(
     const predecessor = intended ?? replaced.find((old) => old.places.includes(place) && isVariantOf(host, old))
     const former = previous.find((each) => each.host === host)?.service
     const known = service ?? former ?? predecessor?.service
-    if (!isAddress(mention, known, owner, services)) return []
+    if (!isAddress(mention, known, owner, services, isAddressName)) return []
     const port = Number(mention.port ?? inferPort(mention, [known, former], texts))
     const isUdp = known?.spec?.ports?.some((each) => each.port === port && (each.protocol ?? 'TCP') !== 'TCP')
     if (port > 65_535 || isUdp) return []

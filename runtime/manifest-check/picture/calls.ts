@@ -7,7 +7,7 @@ import type { ConfigMap, core, Pod, Service } from '#protocol/objects'
 import { type ContainerDependency, DEPENDENCY_VARIABLE } from '#protocol/workload'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { type ConfigurationText, listConfiguration } from '#runtime/cluster-state/queries/configuration'
-import { findAddresses, findServiceByHost } from '#runtime/cluster-state/queries/dependencies'
+import { findAddresses, findServiceByHost, isAddressVariable } from '#runtime/cluster-state/queries/dependencies'
 import { listContainers } from '#runtime/cluster-state/queries/pod-templates'
 import type { SettingSource } from '#runtime/cluster-state/queries/settings'
 import { getUserProfile } from '#runtime/cluster-state/queries/user-profile'
@@ -46,6 +46,9 @@ const withoutSecrets = ({ reader }: SettingSource): SettingSource => ({
 const toVariables = (texts: readonly ConfigurationText[]): Record<string, string> =>
   Object.fromEntries(texts.filter(({ kind }) => kind === 'variable').map(({ name, text }) => [name, text]))
 
+/** `DB_HOSTNAME` is as good as `DB_HOST` for a dashed arrow. No verdict rests on it, as many servers name themselves so. */
+const mayNameAddress = (name = ''): boolean => isAddressVariable(name.replace(/(?<=host)[_.-]?name$/i, ''))
+
 function listGuessedCalls(cluster: Cluster, pod: Pod, { texts, publicTexts }: Settings): Call[] {
   const services = cluster.reader.list('services') as Service[]
   const findTargets = (settings: readonly ConfigurationText[]): NamedAddress[] => {
@@ -53,7 +56,7 @@ function listGuessedCalls(cluster: Cluster, pod: Pod, { texts, publicTexts }: Se
     const safe = settings
       .filter(({ name, text }) => !isCredentialName(name) || text.includes('://'))
       .map(omitCredentials)
-    const internal = findAddresses(safe, pod, services).filter(({ isDefault }) => !isDefault)
+    const internal = findAddresses(safe, pod, services, [], mayNameAddress).filter(({ isDefault }) => !isDefault)
     return [...internal, ...listExternalAddresses(safe, services, cluster.options.externalHosts)]
   }
   const publicHosts = new Set(findTargets(publicTexts).map(({ host }) => host))

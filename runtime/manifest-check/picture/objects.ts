@@ -1,15 +1,22 @@
 /** Reads the objects of an application from a cluster, as its manifests describe them. */
 
-import { inferWorkload, isCreatedFromTemplate } from '#api/assumptions/origin'
+import { isCreatedFromTemplate } from '#api/assumptions/origin'
 import { compareStrings } from '#base/collections/compare'
+import type { ListObjects } from '#machines/addons/ingress/gateway-api'
+import {
+  buildPodIdentityLabels,
+  getSpecReplicas,
+  getStartOrdinal,
+} from '#machines/control-plane/kube-controller-manager/controllers/statefulset/identity'
 import { isHook } from '#manifests/hooks'
-import type { ApiObject, Job, Pod, Service } from '#protocol/objects'
+import type { ApiObject, Job, Pod, Service, StatefulSet } from '#protocol/objects'
 import type { ObjectHistory } from '#runtime/cluster-state/queries/object-history'
 import { createLister, type ObjectReader } from '#runtime/cluster-state/queries/object-reader'
 import { getId, getTemplatePod } from '#runtime/cluster-state/queries/pod-templates'
 import { TEMPLATE_RESOURCES } from '#runtime/cluster-state/references/rule'
 import { type ApplicationObjects, ROUTE_RESOURCES } from '#runtime/inspection/application/graph'
 import type { KeyedObject } from '#runtime/inspection/application/workloads'
+import { findScaling } from './workload-lines.ts'
 
 const JOBS = 'jobs.batch'
 
@@ -22,6 +29,27 @@ export function getTypicalPod(workload: ApiObject): Pod {
   const { name } = workload.metadata
   const labels = { 'job-name': name, 'batch.kubernetes.io/job-name': name, ...pod.metadata.labels }
   return { ...pod, metadata: { ...pod.metadata, labels } }
+}
+
+/**
+ * Lists the pods that a Service may select, whether or not they exist now. Each replica of a StatefulSet has labels of
+ * its own. A workload without replicas has one pod here, so that its Services stay in its box.
+ */
+function listPlannedPods(list: ListObjects, workload: ApiObject): Pod[] {
+  const pod = getTypicalPod(workload)
+  if (workload.kind !== 'StatefulSet') return [pod]
+  const set = workload as StatefulSet
+  const start = getStartOrdinal(set)
+  const end = start + (findScaling(list, set)?.max ?? getSpecReplicas(set))
+  // An autoscaler's limit can be huge, so after the first replica come only those that a selector may name.
+  const named = (list('services') as Service[])
+    .flatMap(({ spec }) => Object.values(spec.selector ?? {}))
+    .map((value) => Number(/\d+$/.exec(value)?.[0]))
+    .filter((ordinal) => ordinal > start && ordinal < end)
+  return [start, ...new Set(named)].map((ordinal) => {
+    const labels = { ...pod.metadata.labels, ...buildPodIdentityLabels(set, ordinal) }
+    return { ...pod, metadata: { ...pod.metadata, labels } }
+  })
 }
 
 export function readApplicationObjects(reader: ObjectReader, history: ObjectHistory): ApplicationObjects {
@@ -40,16 +68,9 @@ export function readApplicationObjects(reader: ObjectReader, history: ObjectHist
   ).filter(({ object }) => !isCreatedFromTemplate(object))
   // A hook runs only for a moment, so it does not count as a server of the Services that select it.
   const servers = workloads.filter(({ object }) => !isHookObject(object))
-  const keysById = new Map(servers.map(({ key, object }) => [getId(object), key]))
-  // A pod can have labels that its template lacks, such as the name of a StatefulSet's replica.
-  const pods = (list('pods') as Pod[]).flatMap((object) => {
-    const { kind, name } = inferWorkload(object)
-    const key = keysById.get(`${kind}/${object.metadata.namespace}/${name}`)
-    return key === undefined ? [] : { key, object }
-  })
   return {
     workloads,
-    pods: [...servers.map(({ key, object }) => ({ key, object: getTypicalPod(object) })), ...pods],
+    pods: servers.flatMap(({ key, object }) => listPlannedPods(list, object).map((pod) => ({ key, object: pod }))),
     services: toKeyed('services') as KeyedObject<Service>[],
     routes: ROUTE_RESOURCES.flatMap((resource) => toKeyed(resource)),
   }

@@ -5,6 +5,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
+import { findDependencies } from '#runtime/cluster-state/queries/dependencies'
 import type { Flowchart } from '#runtime/diagrams/flowchart'
 import { describeApplication } from '#runtime/manifest-check/picture/describe'
 import { drawApplication } from '#runtime/public-api/diagrams'
@@ -181,6 +182,31 @@ describe('a cluster', () => {
     expect(mermaid).toContain('n_redacted_hook -->|"/#60;redacted#62;"| n_web')
     expect(mermaid).toContain('n_redacted_example_com(["<b>#60;redacted#62;.example.com</b>"])')
     expect(await drawApplication(copy)).not.toContain('k7x9q2w4z8')
+  })
+
+  test('shows the Service of one replica in its StatefulSet, even if the pod does not exist', () => {
+    const copy = cluster.fork()
+    copy.apply(formatServer('kv', {}, 'StatefulSet', 'replicas: 2, ordinals: { start: 1 },'))
+    const addService = (name: string, label: string) =>
+      copy.apply(`{ apiVersion: v1, kind: Service, metadata: { name: ${name} },
+        spec: { selector: { app: kv, ${label} }, ports: [{ port: 80 }] } }`)
+    addService('kv-by-index', "apps.kubernetes.io/pod-index: '2'")
+    addService('kv-by-name', 'statefulset.kubernetes.io/pod-name: kv-2')
+    addService('kv-spare', 'statefulset.kubernetes.io/pod-name: kv-3')
+    expect(copy.get('pods').map(({ metadata }) => metadata.name)).not.toContain('kv-2')
+    expect(listBoxes(describeApplication(copy)).filter((text) => text.startsWith('kv'))).toEqual([
+      'kv | StatefulSet, 2 pods | Service, port 80 | Service kv-by-index, port 80 | Service kv-by-name, port 80',
+      'kv-spare | Service, port 80',
+    ])
+  })
+
+  test('guesses a call from a setting that names a hostname, which the check does not', () => {
+    const copy = cluster.fork()
+    const env = { DB_HOSTNAME: 'db', apiHostName: 'api', CONFIG_NAME: 'web' }
+    copy.apply(formatServer('worker', { env }, 'Deployment', 'replicas: 0,'))
+    const arrows = listArrows(describeApplication(copy)).filter((text) => text.startsWith('worker'))
+    expect(arrows).toEqual(['worker ⇢ api', 'worker ⇢ db !denied by a NetworkPolicy'])
+    expect(findDependencies(copy, { object: copy.get('deployment', 'worker') })).toEqual([])
   })
 
   test('gives eight callers a line each, and seven an arrow each', () => {
