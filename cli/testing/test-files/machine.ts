@@ -115,7 +115,8 @@ function chooseMachine(
 
 /** Returns a sentence that names the exported functions, if there are any. None is called unasked. */
 function suggestFactories(file: string, exported: unknown): string {
-  const names = listExports(exported).flatMap(([name, value]) => (typeof value === 'function' ? `${file}#${name}` : []))
+  const isCallable = (value: unknown): boolean => typeof value === 'function' && !/^class\b/.test(String(value))
+  const names = listExports(exported).flatMap(([name, value]) => (isCallable(value) ? `${file}#${name}` : []))
   if (names.length === 0) return ''
   const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(names)
   return `If an exported function returns it, write ${alternatives}. `

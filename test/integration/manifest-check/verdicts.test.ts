@@ -51,8 +51,8 @@ test('every cause has an input in which it appears, and one in which it does not
   // See routes.test.ts, typos.test.ts and upgrade.test.ts.
   others.push('denied-route', 'unreachable-route', 'deleted-workload')
   others.push('broken-reference', 'misspelt-name', 'unmatched-selector')
-  // See delivery.test.ts and sync-waves.test.ts.
-  others.push('ignored-image', 'leftover-hook', 'sync-blocked')
+  // See delivery.test.ts, sync-waves.test.ts and apply-method.test.ts.
+  others.push('ignored-image', 'leftover-hook', 'sync-blocked', 'dropped-port')
   // See inconsistencies.test.ts and databases.test.ts.
   others.push('port-variable', 'untagged-image', 'unmounted-volume', 'missing-role', 'wrong-password')
   expect(new Set([...covered, ...inUpgrades, ...inChanges, ...others])).toEqual(new Set(FINDING_CAUSES))

@@ -188,9 +188,9 @@ function listHealthChanges({ topologies }: ClusterTrace) {
   )
 }
 
-/** A node that is taken out or back in has a row that says so, and a load balancer has no other rows. */
+/** A node that is taken out or back in has a row that says so, and a load balancer has no other rows but packets. */
 function* checkHealthChecks(trace: ClusterTrace, all: readonly SequenceMessage[]) {
-  const rows = all.filter(({ from }) => from === LOAD_BALANCER)
+  const rows = all.filter(({ from, to }) => from === LOAD_BALANCER && !to.startsWith('netfilter/'))
   const changes = listHealthChanges(trace)
   const tells = (row: SequenceMessage, { step, node, after }: (typeof changes)[number]): boolean => {
     const isNamed = row.label.split(/[ ,]/).includes(node) || row.label.includes(' more')

@@ -218,7 +218,7 @@ describe('the file of an application', () => {
   test('is not searched for in functions, but the error names them', async () => {
     const { err } = await draw('export const size = 1, createDoor = () => {}, createLock = () => {}')
     expect(err).toMatch(/write \S+app\.tsx#createDoor or \S+app\.tsx#createLock\. /)
-    expect((await draw('export const size = 1')).err).toMatch(/has no XState 5 machine[^#]*$/)
+    expect((await draw('export const size = 1\nexport class Flow {}')).err).toMatch(/has no XState 5 machine[^#]*$/)
   })
 
   test('gets no placeholders for its states, or for the guards that decide its paths', async () => {
