@@ -8,6 +8,7 @@ import { demoCommand } from '#cli/commands/demo'
 import { runCommand } from '#cli/commands/run'
 import { testCommand } from '#cli/commands/test'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { IS_SOAK, sampleRows, soakRows } from '#test/support/soak'
 import {
   click,
   closeBrowser,

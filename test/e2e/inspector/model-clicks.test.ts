@@ -3,6 +3,7 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, type TestContext, test } from 'vitest'
 import { createTempDirectory } from '#test/support/cli'
+import { IS_SOAK } from '#test/support/soak'
 import { clickEvent, countDownloads, inspectModel, waitForEvents, waitForState } from './models.ts'
 import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
 
