@@ -41,7 +41,7 @@ export const defineCommand = (beforeConfig: CommandHook) =>
       ),
     )
     .optionsGroup('Source:')
-    .option('--list', 'list the components and state machines that you can draw; with --format json, only the machines')
+    .option('--list', 'list the components and machines to draw; with --format json, only machines')
     .option(
       '--overlay <inputs...>',
       'run these manifests or this scenario, model or recording, and highlight the transitions taken and the final states in the statechart',
@@ -69,16 +69,16 @@ export const defineCommand = (beforeConfig: CommandHook) =>
     .option('--focus <state>', 'in a statechart, draw only this state and the states nested in it')
     .option('--depth <n>', 'in a statechart, draw this many levels of nested states', parseWholeNumberFlag)
     .optionsGroup('View (default: a summary of the component or machine; for a filtered run, a sequence diagram):')
-    .option('--statechart', 'draw the actual states and transitions of the named machine, instead of a summary')
+    .option('--statechart', "draw the named machine's actual states and transitions, instead of a summary")
     .option('--detail', 'add the descriptions of states and the names of actions to a statechart')
     .option(
       '--lifecycle <kind>',
       'draw the states that the objects of this kind went through, in a run or in the output of kubectl get --watch; with --format json or ts, write them as an XState machine',
     )
     .option('--sequence', 'draw a sequence diagram of which component changed which object')
-    .option('--messages', 'draw a sequence diagram with a row for each message that the components exchange')
-    .option('--timeline', 'draw the states of nodes and pods over time, with faults and failed requests')
-    .option('--architecture', 'draw which component calls which in a run (default: a run of the built-in example shop)')
+    .option('--messages', 'draw a sequence diagram with a row for each message between components')
+    .option('--timeline', 'draw the states of nodes and pods over time, faults and failed requests')
+    .option('--architecture', 'draw which component calls which in a run (default: the example shop)')
     .option('--application', "draw the workloads, routes and calls of manifests (default: the config file's)")
     .optionsGroup('Page:')
     .option('--slide', 'draw 16:9 slides with no text below 14 px: FILE.svg, FILE-2.svg and so on, or one HTML file')
@@ -96,9 +96,9 @@ export const defineCommand = (beforeConfig: CommandHook) =>
     )
     .option(
       '--out <path>',
-      'the output file, or with --all a folder (default: standard output). In a Markdown file, only the picture below the comment with this command is written',
+      'the output file, or with --all a folder (default: standard output). In a Markdown file, only the picture below the marker of this command changes',
     )
-    .option('--check', 'write nothing, and exit with 1 if the picture in the file of --out is out of date')
+    .option('--check', 'write nothing, and exit with 1 if the picture in --out is out of date')
     .optionsGroup(HELP_TOPICS.drawing.heading)
     .option('--all', 'draw every built-in state machine, into the folder of --out')
     .addOption(

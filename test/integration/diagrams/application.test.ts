@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
+import type { ApiObject } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { findDependencies } from '#runtime/cluster-state/queries/dependencies'
@@ -206,7 +207,7 @@ describe('a cluster', () => {
     copy.apply(formatServer('worker', { env }, 'Deployment', 'replicas: 0,'))
     const arrows = listArrows(describeApplication(copy)).filter((text) => text.startsWith('worker'))
     expect(arrows).toEqual(['worker ⇢ api', 'worker ⇢ db !denied by a NetworkPolicy'])
-    expect(findDependencies(copy, { object: copy.get('deployment', 'worker') })).toEqual([])
+    expect(findDependencies(copy, { object: copy.get('deployment', 'worker') as ApiObject })).toEqual([])
   })
 
   test('gives eight callers a line each, and seven an arrow each', () => {

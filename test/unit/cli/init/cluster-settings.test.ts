@@ -150,6 +150,6 @@ test.each<[string, ApiObject[], object]>([
   ],
 ])('the cluster for %s', (_, objects, expected) => {
   const { nodePools, ...others } = deriveClusterSettings(objects)
-  const values = Object.fromEntries(Object.entries(others).map(([key, { value }]) => [key, value]))
+  const values = Object.fromEntries(Object.entries(others).map(([key, each]) => [key, Object(each).value]))
   expect({ ...values, nodePools: nodePools?.map(({ value }) => value) }).toEqual(expected)
 })

@@ -230,7 +230,7 @@ describe('an update of the figures', () => {
     const row = fc.record({ before: fc.option(anyDowntime), after: anyDowntime, hasError: fc.boolean() })
     const property = fc.property(fc.dictionary(fc.constantFrom('a', 'b', 'c'), row, { minKeys: 1 }), (rows) => {
       const entries = Object.entries(rows)
-      const select = (pick: (each: (typeof rows)[string]) => Downtime | null): Figures =>
+      const select = (pick: (each: (typeof entries)[number][1]) => Downtime | null): Figures =>
         Object.fromEntries(entries.map(([name, each]) => [name, pick(each)]).filter(([, value]) => value !== null))
       const errors = entries.filter(([, { hasError }]) => hasError).map(([name]) => error(name))
       const outcome = measure(
