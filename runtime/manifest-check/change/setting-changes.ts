@@ -156,26 +156,19 @@ function startsEmpty(
   return declared !== undefined && !existed && ![volumeName, selector, dataSource, dataSourceRef].some(Boolean)
 }
 
-/** Whether the same files are now mounted at another path, and a variable, flag or file points there. */
-function isRemountedAtConfiguredPath(pair: ContainerPair, oldPath: string, from: StorageLocation): boolean {
-  const values = (pair.after.settings ?? []).map(({ value }) => value)
-  // A setting that still points into the old path no longer finds its files, whatever else is configured.
-  const usesOldPath = values.some((value) => value === oldPath || value.startsWith(`${oldPath}/`))
-  const isConfigured = (path: string): boolean =>
-    (values.includes(path) && !usesOldPath) ||
-    listSettingChanges(pair).some(({ after }) => after?.kind !== 'image' && after?.value.includes(path))
-  return (pair.after.container.volumeMounts ?? []).some(
+/** Whether the same files are now mounted at another path, and a changed variable, flag or file points there. */
+const isRemountedAtConfiguredPath = (pair: ContainerPair, from: StorageLocation): boolean =>
+  (pair.after.container.volumeMounts ?? []).some(
     ({ mountPath }) =>
       describeLocation(findStorageLocation(pair.after, mountPath)) === describeLocation(from) &&
-      isConfigured(mountPath),
+      listSettingChanges(pair).some(({ after }) => after?.kind !== 'image' && after?.value.includes(mountPath)),
   )
-}
 
 /** Lists the paths that were on a claim, and now lead to a disk without that data. */
 export const listEmptiedMounts = (deployed: DeployedApplication<ClusterView>) =>
   pairContainers(deployed).flatMap((pair) =>
     listMovedMounts(pair)
-      .filter(({ path, from, to }) => startsEmpty(deployed, from, to) && !isRemountedAtConfiguredPath(pair, path, from))
+      .filter(({ from, to }) => startsEmpty(deployed, from, to) && !isRemountedAtConfiguredPath(pair, from))
       .map(({ path, from, to }) => ({ ...pair, path, from: describeLocation(from), to: describeLocation(to) })),
   )
 

@@ -261,26 +261,21 @@ describe('the verdict', () => {
     expect(await runCase()).toMatchObject({ status: 'passed' })
   })
 
-  test('a removed database of an operator is a warning, and a claim that moves to its configured path is none', async () => {
+  test('a removed database of an operator is a warning', async () => {
     const database = object('postgresql.cnpg.io/v1', 'Cluster', { instances: 1 }, { name: 'db' })
-    const text = JSON.stringify(deployment({ claim: 'a' })).replace(
-      '"image"',
-      '"env":[{"name":"DIR","value":"/srv"}],"image"',
-    )
-    commit({ ...config(), 'k8s/web.yaml': text, 'k8s/rest.yaml': [claim('a'), database] })
-    write({ 'k8s/web.yaml': text.replace('"/data"', '"/srv"'), 'k8s/rest.yaml': claim('a') })
+    commit({ ...config(), 'k8s/web.yaml': [deployment(), database] })
+    write(web())
     const warning = /^WARNING +Cluster\/default\/db .*\[deleted-data in upgrade]/m
     expect(await runCase()).toEqual({ status: 'passed', text: expect.stringMatching(warning) })
   })
 
-  test('a claim that moves loses its data if a setting still points at the old path', async () => {
-    const env = '"env":[{"name":"DATA","value":"/data/db"},{"name":"BACKUP","value":"/srv"}]'
+  // The old path may be the image's default, which no setting names.
+  test('a claim that moves loses its data, although an unchanged setting names the new path', async () => {
+    const env = '"env":[{"name":"BACKUP","value":"/srv"}]'
     const text = JSON.stringify(deployment({ claim: 'a' })).replace('"image"', `${env},"image"`)
     commit({ ...config(), 'k8s/web.yaml': text, 'k8s/claim.yaml': claim('a') })
-    for (const path of ['/srv', '/data/db']) {
-      write({ 'k8s/web.yaml': text.replace('"/data"', `"${path}"`) })
-      expect(await runCase(), path).toEqual({ status: 'failed', text: expect.stringContaining('empty-disk') })
-    }
+    write({ 'k8s/web.yaml': text.replace('"/data"', '"/srv"') })
+    expect(await runCase()).toEqual({ status: 'failed', text: expect.stringContaining('empty-disk') })
   })
 
   test('a changed Job that no tool manages is a warning, and hides no lost data', async () => {
