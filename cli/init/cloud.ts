@@ -1,7 +1,7 @@
 /** Recognizes the cloud that manifests are written for, by the annotations, classes and node labels that they name. */
 
-import type { Gateway } from '#machines/addons/ingress/gateway-api'
-import type { Ingress } from '#machines/addons/ingress/routing'
+import type { Gateway } from '#machines/addons/ingress/gateways/gateway-api'
+import type { Ingress } from '#machines/addons/ingress/ingresses/routing'
 import type { CloudProviderName } from '#machines/cloud/provider/providers'
 import type { ApiObject, PersistentVolumeClaim, StatefulSet, storage } from '#protocol/objects'
 import { describeObject, type Workload } from './workloads.ts'

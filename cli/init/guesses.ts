@@ -6,22 +6,23 @@
 import { groupBy } from '#actor-model/base/collections'
 import { podHasClaims } from '#api/storage/pod-claims'
 import { DEFAULT_KUBERNETES_VERSION } from '#api/versions/releases'
-import { ROUTE_CONTROLLER_IDS, ROUTE_CONTROLLERS, type RouteController } from '#machines/addons/ingress/controllers'
+import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers/index'
+import {
+  INGRESS_CLASSES,
+  isKnownIngressNginx,
+  recognizeGatewayController,
+  recognizeIngressController,
+} from '#machines/addons/ingress/controllers/recognition'
+import { ROUTE_CONTROLLER_IDS, type RouteController } from '#machines/addons/ingress/controllers/route-controller'
 import {
   GATEWAY_CLASSES,
   HTTP_ROUTES,
   type HttpRoute,
   type ListObjects,
   resolveParents,
-} from '#machines/addons/ingress/gateway-api'
-import {
-  getClassName,
-  INGRESS_CLASSES,
-  isKnownIngressNginx,
-  recognizeGatewayController,
-  recognizeIngressController,
-} from '#machines/addons/ingress/recognition'
-import type { Ingress } from '#machines/addons/ingress/routing'
+} from '#machines/addons/ingress/gateways/gateway-api'
+import { getClassName } from '#machines/addons/ingress/ingresses/ingress-route'
+import type { Ingress } from '#machines/addons/ingress/ingresses/routing'
 import { matchesImageBehaviour } from '#machines/container/behaviour'
 import { listInstalledManifests } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'

@@ -5,8 +5,8 @@
  * it is.
  */
 
-import { type HttpRoute, listItems } from '#machines/addons/ingress/gateway-api'
-import type { Ingress } from '#machines/addons/ingress/routing'
+import { type HttpRoute, listItems } from '#machines/addons/ingress/gateways/gateway-api'
+import type { Ingress } from '#machines/addons/ingress/ingresses/routing'
 import { validateImageName } from '#machines/node/kubelet/pod/images'
 import { listReferences } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'

@@ -5,7 +5,7 @@ import type { InformerCache, InformerCaches } from '#protocol/cache'
 import { describeMissingEndpoints, type Endpoint, findMissingTargetPort, toEndpointTarget } from '#protocol/network'
 import { type core, type EndpointSlice, objectKey, type Pod, type Service } from '#protocol/objects'
 import type { RouteRuleFailure } from '#protocol/packet'
-import type { RouteController } from './controllers.ts'
+import type { RouteController } from './controllers/route-controller.ts'
 
 export type Upstream =
   | { readonly kind: 'endpoints'; readonly endpoints: readonly Endpoint[]; readonly servicePort?: core.ServicePort }

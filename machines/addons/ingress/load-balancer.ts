@@ -12,11 +12,11 @@ import { nodeNetworkActor } from '#protocol/cni'
 import type { Endpoint } from '#protocol/network'
 import { addPacketHop, forwardPacket, type Packet } from '#protocol/packet'
 import { APPLICATION_LOAD_BALANCER_ADDRESS, APPLICATION_LOAD_BALANCER_IP, ROUTER_ADDRESS } from '#protocol/router'
-import type { RouteController } from './controllers.ts'
-import { matchesHostname } from './gateway-api.ts'
-import { findHttpRouteEntry, listRuleMatches } from './http-routing.ts'
+import type { RouteController } from './controllers/route-controller.ts'
+import { matchesHostname } from './gateways/gateway-api.ts'
+import { findHttpRouteEntry, listRuleMatches } from './gateways/http-routing.ts'
+import { findIngressRoute, listIngressRoutes, takesPrecedence } from './ingresses/routing.ts'
 import type { RoutedRequest } from './request.ts'
-import { findIngressRoute, listIngressRoutes, takesPrecedence } from './routing.ts'
 
 /** The load balancer's private address, and the name that it has as the server of a response. */
 export const LOAD_BALANCER_NETWORK = { ip: '172.31.0.2', pod: 'application-load-balancer' } as const

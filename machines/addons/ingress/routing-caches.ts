@@ -2,8 +2,14 @@
 import { SortedMap } from '#actor-model/base/sorted-map'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES, LISTENER_SET_RESOURCES, type ListObjects } from './gateway-api.ts'
-import { INGRESS_CLASSES, INGRESSES } from './routing.ts'
+import {
+  GATEWAY_CLASSES,
+  GATEWAYS,
+  HTTP_ROUTES,
+  LISTENER_SET_RESOURCES,
+  type ListObjects,
+} from './gateways/gateway-api.ts'
+import { INGRESS_CLASSES, INGRESSES } from './ingresses/routing.ts'
 
 /** What decides the rule of a request, and its controller. A Gateway may admit routes by the labels of their namespace. */
 export const ROUTING_RESOURCES = [

@@ -2,10 +2,10 @@
 import type { Address } from '#actor-model/contract'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import type { InformerCaches } from '#protocol/cache'
-import { listGatewayResources } from './gateway-status.ts'
+import { INGRESS_CLASSES, INGRESSES } from './ingresses/routing.ts'
 import { isLoadBalancer } from './load-balancer.ts'
-import { INGRESS_CLASSES, INGRESSES } from './routing.ts'
-import { delaysNewPods, listBackends } from './targets.ts'
+import { listGatewayResources } from './status/gateway-status.ts'
+import { delaysNewPods, listBackends } from './targets/targets.ts'
 import { listCustomKindResources } from './unmodelled/custom-kinds.ts'
 
 interface Watcher {

@@ -32,7 +32,7 @@ import {
 } from '#base/schema'
 import { parseTime } from '#base/time/time'
 import type { ControllerRegistration } from '#client/controller/registration'
-import { ROUTE_CONTROLLER_IDS } from '#machines/addons/ingress/controllers'
+import { ROUTE_CONTROLLER_IDS } from '#machines/addons/ingress/controllers/route-controller'
 import { type CloudProviderName, cloudProviders } from '#machines/cloud/provider/providers'
 import { OPTIONAL_ADMISSION_PLUGINS } from '#machines/control-plane/kube-apiserver/admission/index'
 import { DEFAULT_APISERVER_FLAGS } from '#machines/control-plane/kube-apiserver/flags'

@@ -15,7 +15,7 @@ import { findGateSpec, isEnabledByDefault, resolveFeatures } from '#api/versions
 import { getApiProfile } from '#api/versions/profile'
 import { DEFAULT_KUBERNETES_VERSION, isAtLeast } from '#api/versions/releases'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { GATEWAY_API_RESOURCES } from '#machines/addons/ingress/gateway-api'
+import { GATEWAY_API_RESOURCES } from '#machines/addons/ingress/gateways/gateway-api'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { getCloudProvider } from '../options/cloud-options.ts'
 import type { ResolvedClusterOptions } from '../options/options.ts'

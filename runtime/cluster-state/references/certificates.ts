@@ -1,6 +1,6 @@
 /** The rule for the TLS Secrets of Ingresses and Gateways. */
-import { GATEWAYS, isReferencePermitted } from '#machines/addons/ingress/gateway-api'
-import { INGRESSES } from '#machines/addons/ingress/routing'
+import { GATEWAYS, isReferencePermitted } from '#machines/addons/ingress/gateways/gateway-api'
+import { INGRESSES } from '#machines/addons/ingress/ingresses/routing'
 import { type CertificateUse, isIssuedForAny, listCertificates } from '#manifests/certificates'
 import { findGeneratedSecret } from '#manifests/generated-secrets'
 import { getKeys } from '#manifests/placeholders'

@@ -1,8 +1,8 @@
 /** The rule for the hosts of the cluster that a container's variables, flags and configuration files name. */
 
 import { getSchemePort, splitServiceUrl } from '#base/net/service-url'
-import { HTTP_ROUTES, listRouteHostnames } from '#machines/addons/ingress/gateway-api'
-import { INGRESSES, type Ingress } from '#machines/addons/ingress/routing'
+import { HTTP_ROUTES, listRouteHostnames } from '#machines/addons/ingress/gateways/gateway-api'
+import { INGRESSES, type Ingress } from '#machines/addons/ingress/ingresses/routing'
 import { listProjections } from '#machines/node/kubelet/pod/references'
 import { isListedHost, isPublicName } from '#protocol/external-hosts'
 import { objectKey, type Pod, type Service } from '#protocol/objects'

@@ -1,6 +1,7 @@
 /** The rules for the backends, parents and classes of Ingresses and HTTPRoutes. */
 
 import { deepEqual } from '#base/collections/equality'
+import { recognizeIngressController } from '#machines/addons/ingress/controllers/recognition'
 import {
   GATEWAYS,
   type Gateway,
@@ -11,15 +12,14 @@ import {
   type ResolvedParent,
   resolveBackend,
   resolveParents,
-} from '#machines/addons/ingress/gateway-api'
-import { recognizeIngressController } from '#machines/addons/ingress/recognition'
+} from '#machines/addons/ingress/gateways/gateway-api'
 import {
   INGRESS_CLASSES,
   INGRESSES,
   type Ingress,
   isIngressBackendPort,
   listIngressBackends,
-} from '#machines/addons/ingress/routing'
+} from '#machines/addons/ingress/ingresses/routing'
 import { type ApiObject, type networking, objectKey, type Service } from '#protocol/objects'
 import type { ObjectHistory } from '../queries/object-history.ts'
 import {

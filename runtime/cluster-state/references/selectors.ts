@@ -4,7 +4,7 @@ import { formatLabelSelector, isEmptyLabelSelector } from '#api/selectors/select
 import { deepEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { findNearestName } from '#base/collections/nearest'
-import { GATEWAYS } from '#machines/addons/ingress/gateway-api'
+import { GATEWAYS } from '#machines/addons/ingress/gateways/gateway-api'
 import { isHook } from '#manifests/hooks'
 import type { ApiObject, core, Deployment, LabelSelector, Pod, PodDisruptionBudget, Service } from '#protocol/objects'
 import { mentionsPort } from '../queries/configuration.ts'

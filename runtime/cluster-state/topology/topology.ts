@@ -19,8 +19,8 @@ import {
   type LeaderElectedProcessInput,
 } from '#client/leader-election/leader-elected-process'
 import { type FlanneldInput, flanneldActor } from '#machines/addons/flannel/flanneld'
-import type { RouteSettings } from '#machines/addons/ingress/controllers'
-import type { GatewayRecorderProtocol } from '#machines/addons/ingress/gateway-recorder'
+import type { RouteSettings } from '#machines/addons/ingress/controllers/route-controller'
+import type { GatewayRecorderProtocol } from '#machines/addons/ingress/gateways/gateway-recorder'
 import type { IngressControllerProtocol } from '#machines/addons/ingress/ingress-controller'
 import { LOAD_BALANCER_NETWORK } from '#machines/addons/ingress/load-balancer'
 import { buildIngressInstallRequests } from '#machines/addons/ingress/manifests'

@@ -5,7 +5,7 @@
 
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { isBuiltInGroup } from '#api/versions/other-releases'
-import { GATEWAY_CLASSES, GATEWAYS, type Gateway } from '#machines/addons/ingress/gateway-api'
+import { GATEWAY_CLASSES, GATEWAYS, type Gateway } from '#machines/addons/ingress/gateways/gateway-api'
 import { listInstalledManifests } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'

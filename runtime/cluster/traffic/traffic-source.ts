@@ -17,11 +17,11 @@ import {
   listRouteHostnames,
   matchesHostname,
   resolveParents,
-} from '#machines/addons/ingress/gateway-api'
+} from '#machines/addons/ingress/gateways/gateway-api'
+import { INGRESSES, type Ingress } from '#machines/addons/ingress/ingresses/routing'
 import { isForLoadBalancer } from '#machines/addons/ingress/load-balancer'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#machines/addons/ingress/manifests'
 import { toRoutedRequest } from '#machines/addons/ingress/request'
-import { INGRESSES, type Ingress } from '#machines/addons/ingress/routing'
 import { buildRoutingCaches } from '#machines/addons/ingress/routing-caches'
 import { readResolverConfig } from '#machines/container/network/resolver'
 import { isSenderPod, toSenderPod } from '#machines/container/network/sender-finder'

@@ -3,8 +3,8 @@
  * adds the state of a run to it, and the application's picture adds what the manifests say.
  */
 
-import { HTTP_ROUTES, OTHER_ROUTES } from '#machines/addons/ingress/gateway-api'
-import { INGRESSES } from '#machines/addons/ingress/routing'
+import { HTTP_ROUTES, OTHER_ROUTES } from '#machines/addons/ingress/gateways/gateway-api'
+import { INGRESSES } from '#machines/addons/ingress/ingresses/routing'
 import { isLoopback } from '#machines/container/network/resolver'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { isAddon } from '#runtime/cluster-state/queries/addons'

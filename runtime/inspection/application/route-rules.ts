@@ -1,7 +1,7 @@
 /** Reads which requests an Ingress or a route of the Gateway API sends to which Service. */
 
-import { type HttpRoute, listItems, listRouteHostnames } from '#machines/addons/ingress/gateway-api'
-import type { Ingress } from '#machines/addons/ingress/routing'
+import { type HttpRoute, listItems, listRouteHostnames } from '#machines/addons/ingress/gateways/gateway-api'
+import type { Ingress } from '#machines/addons/ingress/ingresses/routing'
 import type { ApiObject, networking } from '#protocol/objects'
 
 export interface RouteRule {

@@ -4,7 +4,8 @@
  */
 
 import { formatDuration } from '#base/time/duration'
-import { ROUTE_CONTROLLERS, type RouteController } from '#machines/addons/ingress/controllers'
+import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers/index'
+import type { RouteController } from '#machines/addons/ingress/controllers/route-controller'
 import type { core, Pod } from '#protocol/objects'
 import type { RouteFailure } from '#protocol/packet'
 import { estimateSleepSeconds } from '#runtime/cluster-state/queries/pod-templates'

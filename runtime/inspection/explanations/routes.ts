@@ -1,9 +1,9 @@
 /** Finds the write after which the ingress controller has no rule for a request. */
 
-import { findHttpRouteEntry } from '#machines/addons/ingress/http-routing'
+import { findHttpRouteEntry } from '#machines/addons/ingress/gateways/http-routing'
+import { findIngressRoute } from '#machines/addons/ingress/ingresses/routing'
 import { INGRESS_NAMESPACE } from '#machines/addons/ingress/manifests'
 import type { RoutedRequest } from '#machines/addons/ingress/request'
-import { findIngressRoute } from '#machines/addons/ingress/routing'
 import { buildRoutingCaches, ROUTING_RESOURCES } from '#machines/addons/ingress/routing-caches'
 import type { ApiObject } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'

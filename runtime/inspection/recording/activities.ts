@@ -6,9 +6,9 @@
 
 import { deepEqual } from '#base/collections/equality'
 import { formatDuration } from '#base/time/duration'
-import { describeAddDelay, describeRemoveDelay } from '#machines/addons/ingress/controller-messages'
-import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers'
-import type { RouteTargetInput, routeTargetMachine, TargetHealth } from '#machines/addons/ingress/route-target'
+import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers/index'
+import { describeAddDelay, describeRemoveDelay } from '#machines/addons/ingress/controllers/messages'
+import type { RouteTargetInput, routeTargetMachine, TargetHealth } from '#machines/addons/ingress/targets/route-target'
 import type { CloudLoadBalancerContext } from '#machines/cloud/provider/load-balancer'
 import type { containerMachine } from '#machines/container/container'
 import type { NodeFitExplanation } from '#machines/control-plane/kube-scheduler/explain'

@@ -4,8 +4,8 @@
  * The targets of a Service's cloud load balancer are nodes.
  */
 
-import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers'
-import type { RouteTargetInput } from '#machines/addons/ingress/route-target'
+import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers/index'
+import type { RouteTargetInput } from '#machines/addons/ingress/targets/route-target'
 import type { CloudLoadBalancerContext } from '#machines/cloud/provider/load-balancer'
 import { getLoadBalancerAddress } from '#machines/cloud/provider/messages'
 import { getActorState } from '../trace/actor-state.ts'

@@ -8,9 +8,9 @@
 
 import { UsageError } from '#actor-model/options/usage-error'
 import { parseUrl } from '#base/net/url'
-import { HTTP_ROUTES, resolveParents } from '#machines/addons/ingress/gateway-api'
-import { findMisrouting } from '#machines/addons/ingress/misrouting'
-import { INGRESSES, isIngressBackendPort } from '#machines/addons/ingress/routing'
+import { HTTP_ROUTES, resolveParents } from '#machines/addons/ingress/gateways/gateway-api'
+import { findMisrouting } from '#machines/addons/ingress/ingresses/misrouting'
+import { INGRESSES, isIngressBackendPort } from '#machines/addons/ingress/ingresses/routing'
 import { buildRoutingCaches, ROUTING_RESOURCES } from '#machines/addons/ingress/routing-caches'
 import type { RequestFailure, RequestResult } from '#machines/container/network/types'
 import type { ApiObject, Service } from '#protocol/objects'

@@ -2,7 +2,7 @@
 
 import { isCreatedFromTemplate } from '#api/assumptions/origin'
 import { compareStrings } from '#base/collections/compare'
-import type { ListObjects } from '#machines/addons/ingress/gateway-api'
+import type { ListObjects } from '#machines/addons/ingress/gateways/gateway-api'
 import {
   buildPodIdentityLabels,
   getSpecReplicas,

@@ -4,10 +4,13 @@
  */
 
 import { evaluatePolicies } from '#api/selectors/network-policy'
-import { type HttpRoute, resolveParents } from '#machines/addons/ingress/gateway-api'
+import {
+  recognizeGatewayController,
+  recognizeIngressController,
+} from '#machines/addons/ingress/controllers/recognition'
+import { type HttpRoute, resolveParents } from '#machines/addons/ingress/gateways/gateway-api'
+import { type Ingress, isIngressBackendPort } from '#machines/addons/ingress/ingresses/routing'
 import { isBuiltInIngressController } from '#machines/addons/ingress/manifests'
-import { recognizeGatewayController, recognizeIngressController } from '#machines/addons/ingress/recognition'
-import { type Ingress, isIngressBackendPort } from '#machines/addons/ingress/routing'
 import { netfilterActor } from '#machines/node/kube-proxy/netfilter'
 import type { NetworkPolicyTable } from '#protocol/cni'
 import { isListedHost, isPublicName } from '#protocol/external-hosts'

@@ -1,6 +1,6 @@
 /** Words the lines in the box of a workload: its size, Services, volumes, budgets and downtime. */
 
-import type { ListObjects } from '#machines/addons/ingress/gateway-api'
+import type { ListObjects } from '#machines/addons/ingress/gateways/gateway-api'
 import { getPlaceholderReason } from '#manifests/placeholders'
 import type { ApiObject, CronJob, PodDisruptionBudget, Service, StatefulSet } from '#protocol/objects'
 import { getTemplatePod, selectsPod } from '#runtime/cluster-state/queries/pod-templates'

@@ -3,10 +3,16 @@
  * would otherwise assume that the real cluster has an object of that name, and the check would pass.
  */
 
-import { ROUTE_CONTROLLER_IDS } from '#machines/addons/ingress/controllers'
-import { GATEWAYS, type ListObjects, matchesHostname, resolveParents } from '#machines/addons/ingress/gateway-api'
-import { getClassName, INGRESS_CLASSES, recognizeIngressController } from '#machines/addons/ingress/recognition'
-import { INGRESSES, type Ingress } from '#machines/addons/ingress/routing'
+import { INGRESS_CLASSES, recognizeIngressController } from '#machines/addons/ingress/controllers/recognition'
+import { ROUTE_CONTROLLER_IDS } from '#machines/addons/ingress/controllers/route-controller'
+import {
+  GATEWAYS,
+  type ListObjects,
+  matchesHostname,
+  resolveParents,
+} from '#machines/addons/ingress/gateways/gateway-api'
+import { getClassName } from '#machines/addons/ingress/ingresses/ingress-route'
+import { INGRESSES, type Ingress } from '#machines/addons/ingress/ingresses/routing'
 import { type ApiObject, objectKey, type Pod, type Service, type StatefulSet } from '#protocol/objects'
 import { listConfiguration } from '#runtime/cluster-state/queries/configuration'
 import { findServiceByHost } from '#runtime/cluster-state/queries/dependencies'

@@ -1,8 +1,8 @@
 /** Finds the controllers of the routes that lead to a workload. Their delays decide how long its pods must pause. */
 import { findBackendService } from '#machines/addons/ingress/backends'
-import type { RouteController } from '#machines/addons/ingress/controllers'
+import type { RouteController } from '#machines/addons/ingress/controllers/route-controller'
 import { buildRoutingCaches, ROUTING_RESOURCES } from '#machines/addons/ingress/routing-caches'
-import { listBackends } from '#machines/addons/ingress/targets'
+import { listBackends } from '#machines/addons/ingress/targets/targets'
 import { createLister } from '#runtime/cluster-state/queries/object-reader'
 import { getTemplatePod, selectsPod } from '#runtime/cluster-state/queries/pod-templates'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'

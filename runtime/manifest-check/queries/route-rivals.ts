@@ -1,7 +1,7 @@
 /** Finds the rule that claims the same requests as another rule of an Ingress or HTTPRoute. */
 
-import { isCanary } from '#machines/addons/ingress/ingress-paths'
-import { listIngressRoutes } from '#machines/addons/ingress/routing'
+import { isCanary } from '#machines/addons/ingress/ingresses/paths'
+import { listIngressRoutes } from '#machines/addons/ingress/ingresses/routing'
 import { buildRoutingCaches, ROUTING_RESOURCES } from '#machines/addons/ingress/routing-caches'
 import { listAnnotationGaps } from '#machines/addons/ingress/unmodelled/annotations'
 import type { ApiObject } from '#protocol/objects'

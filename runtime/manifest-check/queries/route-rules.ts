@@ -3,6 +3,7 @@
  * candidates: whether the rule does take one is up to the simulated controller, and shows in the response.
  */
 
+import { recognizeIngressController } from '#machines/addons/ingress/controllers/recognition'
 import {
   getListenerHostname,
   type HttpRoute,
@@ -14,10 +15,10 @@ import {
   type ResolvedParent,
   resolveParents,
   type ValueMatch,
-} from '#machines/addons/ingress/gateway-api'
-import { getPathMatch, listMatches, listRules } from '#machines/addons/ingress/http-matches'
-import { getClassName, recognizeIngressController } from '#machines/addons/ingress/recognition'
-import type { Ingress } from '#machines/addons/ingress/routing'
+} from '#machines/addons/ingress/gateways/gateway-api'
+import { getPathMatch, listMatches, listRules } from '#machines/addons/ingress/gateways/http-matches'
+import { getClassName } from '#machines/addons/ingress/ingresses/ingress-route'
+import type { Ingress } from '#machines/addons/ingress/ingresses/routing'
 import { findClosingAnnotation } from '#machines/addons/ingress/unmodelled/closed-listeners'
 import type { ApiObject, networking } from '#protocol/objects'
 import type { RequestOptions } from '#runtime/cluster/traffic/traffic'

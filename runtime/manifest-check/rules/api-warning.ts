@@ -2,7 +2,7 @@
 
 import { findResourceByKind } from '#api/schema/schema'
 import { getWarningsForObject } from '#api/warnings/index'
-import { findController } from '#machines/addons/ingress/controllers'
+import { findController } from '#machines/addons/ingress/controllers/index'
 import { listSourceWarnings } from '#manifests/repeated-keys'
 import type { ApiObject } from '#protocol/objects'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'

@@ -13,7 +13,7 @@
  * one is reported. rule.ts describes the fields of a rule, and index.ts collects the exports of this file.
  */
 
-import type { RouteController } from '#machines/addons/ingress/controllers'
+import type { RouteController } from '#machines/addons/ingress/controllers/route-controller'
 import { closesListenerOnTerm } from '#machines/container/behaviour'
 import type { Deployment, Pod, StatefulSet } from '#protocol/objects'
 import { getId, getPodSpec, getTemplatePod } from '#runtime/cluster-state/queries/pod-templates'

@@ -4,8 +4,8 @@
  * apply, as `addReplica` does for anything but a Deployment.
  */
 
-import { describeRemoveDelay } from '#machines/addons/ingress/controller-messages'
-import type { RouteController } from '#machines/addons/ingress/controllers'
+import { describeRemoveDelay } from '#machines/addons/ingress/controllers/messages'
+import type { RouteController } from '#machines/addons/ingress/controllers/route-controller'
 import type { core, Deployment } from '#protocol/objects'
 import { getId, getPodSpec } from '#runtime/cluster-state/queries/pod-templates'
 import { listProbedPorts } from '#runtime/cluster-state/queries/ports'

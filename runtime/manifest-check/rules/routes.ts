@@ -1,6 +1,6 @@
 /** Ingresses, HTTPRoutes and load balancers whose requests reach no pod. */
 
-import { HTTP_ROUTES, type HttpRoute, resolveParents } from '#machines/addons/ingress/gateway-api'
+import { HTTP_ROUTES, type HttpRoute, resolveParents } from '#machines/addons/ingress/gateways/gateway-api'
 import { isKnownToBePruned } from '#manifests/applications'
 import { getManifestId } from '#manifests/source-position'
 import { createLister } from '#runtime/cluster-state/queries/object-reader'

@@ -1,6 +1,6 @@
 /** The health probe of Azure Application Gateway, as its ingress controller builds it (`pkg/appgw/health_probes.go`). */
 import type { core } from '#protocol/objects'
-import type { IngressRoute } from '../ingress-route.ts'
+import type { IngressRoute } from '../ingresses/ingress-route.ts'
 import {
   applySettings,
   type CheckedBackend,

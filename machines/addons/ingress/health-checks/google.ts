@@ -7,7 +7,7 @@ import { tryCall } from '#actor-model/base/try-call'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject, core } from '#protocol/objects'
-import { getCreationTime } from '../ingress-order.ts'
+import { getCreationTime } from '../ingresses/order.ts'
 import { listObjectsOfKind } from '../unmodelled/custom-kinds.ts'
 import {
   applySettings,

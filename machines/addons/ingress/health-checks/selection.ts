@@ -1,9 +1,9 @@
 /** Decides by their health which targets get a request, and what the client gets if there is none. */
 import type { FailureCause } from '#protocol/packet'
 import type { Backend } from '../backends.ts'
-import type { IngressRoute } from '../ingress-route.ts'
-import { getClassName } from '../recognition.ts'
-import type { Target, TargetHealth } from '../route-target.ts'
+import type { IngressRoute } from '../ingresses/ingress-route.ts'
+import { getClassName } from '../ingresses/ingress-route.ts'
+import type { Target, TargetHealth } from '../targets/route-target.ts'
 
 export const isHealthy = ({ isUnchecked, failure }: TargetHealth): boolean => !isUnchecked && failure === undefined
 

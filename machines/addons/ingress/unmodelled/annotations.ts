@@ -3,7 +3,7 @@
  * this table says that it is simulated or cannot change a verdict. Annotations with other prefixes are not reported.
  */
 import type { ApiObject } from '#protocol/objects'
-import { isSupportedRewriteTarget } from '../rewrites.ts'
+import { isSupportedRewriteTarget } from '../proxy/rewrites.ts'
 import { acceptValues, type FieldGap, type FieldRule, isLongDrain, listFieldGaps } from './field-rules.ts'
 
 /** A regular expression for the whole name after the prefix, and the rule for the annotation's value. */

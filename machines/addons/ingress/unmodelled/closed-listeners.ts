@@ -4,7 +4,7 @@
  */
 import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import type { ApiObject } from '#protocol/objects'
-import type { RouteController } from '../controllers.ts'
+import type { RouteController } from '../controllers/route-controller.ts'
 import type { RoutedRequest } from '../request.ts'
 
 type Protocol = RoutedRequest['protocol']

@@ -12,9 +12,9 @@ import {
   type HttpRouteRule,
   LISTENER_SET_RESOURCES,
   listItems,
-} from '../gateway-api.ts'
-import { isSupportedMatch } from '../http-matches.ts'
-import { parseTimeout } from '../timeouts.ts'
+} from '../gateways/gateway-api.ts'
+import { isSupportedMatch } from '../gateways/http-matches.ts'
+import { parseTimeout } from '../gateways/timeouts.ts'
 import { accept, acceptValues, type FieldRule, type FieldRules } from './field-rules.ts'
 
 const VALUE_MATCH = accept('type name value')

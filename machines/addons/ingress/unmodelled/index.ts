@@ -9,8 +9,9 @@ import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/a
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCacheChanged, InformerCaches } from '#protocol/cache'
 import type { ApiObject, Service } from '#protocol/objects'
-import { isTargetTypeGuessed, TARGET_TYPE_ANNOTATION } from '../alb.ts'
-import type { RouteController } from '../controllers.ts'
+import { isTargetTypeGuessed, TARGET_TYPE_ANNOTATION } from '../controllers/alb.ts'
+import { INGRESS_CLASSES, recognizeGatewayController, recognizeIngressController } from '../controllers/recognition.ts'
+import type { RouteController } from '../controllers/route-controller.ts'
 import {
   createCacheLister,
   GATEWAY_CLASSES,
@@ -21,15 +22,10 @@ import {
   LISTENER_SET_RESOURCES,
   listItems,
   resolveParents,
-} from '../gateway-api.ts'
-import { listRules } from '../http-matches.ts'
-import {
-  getClassName,
-  INGRESS_CLASSES,
-  recognizeGatewayController,
-  recognizeIngressController,
-} from '../recognition.ts'
-import { INGRESSES, type Ingress, listIngressBackends } from '../routing.ts'
+} from '../gateways/gateway-api.ts'
+import { listRules } from '../gateways/http-matches.ts'
+import { getClassName } from '../ingresses/ingress-route.ts'
+import { INGRESSES, type Ingress, listIngressBackends } from '../ingresses/routing.ts'
 import { listAnnotationGaps } from './annotations.ts'
 import { findKindOfResource, POLICY_KINDS, REFERENCED_KINDS } from './custom-kinds.ts'
 import { type FieldGap, type FieldRule, listFieldGaps } from './field-rules.ts'

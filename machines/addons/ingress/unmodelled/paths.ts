@@ -1,10 +1,10 @@
 /** The proxy matches a path as it was sent. This file reports a request for which that makes a difference. */
 import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import type { InformerCaches } from '#protocol/cache'
-import { getPathMatch } from '../http-matches.ts'
-import { findHttpRouteEntry } from '../http-routing.ts'
+import { getPathMatch } from '../gateways/http-matches.ts'
+import { findHttpRouteEntry } from '../gateways/http-routing.ts'
+import { findIngressRoute } from '../ingresses/routing.ts'
 import type { RoutedRequest } from '../request.ts'
-import { findIngressRoute } from '../routing.ts'
 
 /** Decodes a path, merges repeated slashes, and resolves `.` and `..`, as nginx does. */
 function normalizePath(path: string): string {

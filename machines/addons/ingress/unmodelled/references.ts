@@ -2,8 +2,8 @@
 import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, networking } from '#protocol/objects'
-import { type HttpRoute, listItems } from '../gateway-api.ts'
-import { listRules } from '../http-matches.ts'
+import { type HttpRoute, listItems } from '../gateways/gateway-api.ts'
+import { listRules } from '../gateways/http-matches.ts'
 import { listObjectsOfKind, REFERENCED_KINDS } from './custom-kinds.ts'
 import { type FieldRule, type FieldRules, listFieldGaps } from './field-rules.ts'
 

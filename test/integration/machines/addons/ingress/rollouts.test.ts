@@ -1,7 +1,8 @@
 /** Rollouts behind each controller: the safe configurations of the guide, unsafe ones, and recordings of Traefik. */
 import { describe, expect, test } from 'vitest'
 import { formatDuration } from '#base/time/duration'
-import { ROUTE_CONTROLLER_IDS, ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers'
+import { ROUTE_CONTROLLERS } from '#machines/addons/ingress/controllers/index'
+import { ROUTE_CONTROLLER_IDS } from '#machines/addons/ingress/controllers/route-controller'
 import { drawSequence } from '#runtime/inspection/pictures/draw'
 import { recordTrace } from '#runtime/inspection/recording/recorder'
 import { listRouteTargets } from '#runtime/inspection/summaries/route-targets'

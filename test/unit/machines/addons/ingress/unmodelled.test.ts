@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#api/crd/crd'
-import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES, LISTENER_SETS } from '#machines/addons/ingress/gateway-api'
-import { INGRESS_CLASSES, INGRESSES } from '#machines/addons/ingress/routing'
+import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES, LISTENER_SETS } from '#machines/addons/ingress/gateways/gateway-api'
+import { INGRESS_CLASSES, INGRESSES } from '#machines/addons/ingress/ingresses/routing'
 import { listUnmodelledSettings } from '#machines/addons/ingress/unmodelled/index'
 import { annotateClass, createCaches, createService, type Stored, sendRequest, store } from './fixtures.ts'
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#api/crd/crd'
-import { GATEWAYS, HTTP_ROUTES } from '#machines/addons/ingress/gateway-api'
+import { GATEWAYS, HTTP_ROUTES } from '#machines/addons/ingress/gateways/gateway-api'
 import { getTargetCheck, planChecks } from '#machines/addons/ingress/health-checks/index'
 import { matchesCodes } from '#machines/addons/ingress/health-checks/settings'
-import { INGRESSES } from '#machines/addons/ingress/routing'
-import { listBackends } from '#machines/addons/ingress/targets'
+import { INGRESSES } from '#machines/addons/ingress/ingresses/routing'
+import { listBackends } from '#machines/addons/ingress/targets/targets'
 import { createCaches, type Stored, store } from '../fixtures.ts'
 
 type Annotations = Readonly<Record<string, string>>
