@@ -1,8 +1,8 @@
 /** Chooses the Deployment or StatefulSet that the example tests roll out. The manifest check covers all the others. */
 
-import { parseImageName } from '#api/meta/image-name'
 import type { ApiProfile } from '#api/schema/schema'
 import { podHasClaims } from '#api/storage/pod-claims'
+import { findImageFacts } from '#machines/container/images/lookup'
 import { isHook } from '#manifests/hooks'
 import type { ApiObject } from '#protocol/objects'
 import { parseObjectName } from '#runtime/cluster-state/names/object-name'
@@ -10,9 +10,6 @@ import { InvalidInputError } from '../common/errors.ts'
 import { findNoRolloutReason } from './rollouts.ts'
 import { listServicesOf, listWorkloads, toFullName, type Workload } from './workloads.ts'
 
-/** The images of servers that a team runs beside its own application. */
-const DATA_STORE_IMAGE =
-  /(^|\/)(postgres(ql)?|postgis|pgvector|timescaledb(-ha)?|pgbouncer|mysql|mariadb|mongo(db)?|redis(-stack(-server)?)?|valkey|memcached|rabbitmq|(cp-)?(kafka|zookeeper)|nats|minio|elasticsearch|opensearch|meilisearch|qdrant|clickhouse(-server)?|cassandra|neo4j|influxdb|etcd)$/
 /** A cluster's folder also has the controllers of its platform, such as Flux's own. */
 const PLATFORM_NAMESPACES: readonly (string | undefined)[] = ['flux-system', 'argocd', 'kube-system']
 const MAX_LISTED_WORKLOADS = 10
@@ -31,7 +28,7 @@ function getRank(workload: Workload, objects: readonly ApiObject[]): number {
   const { pod } = workload
   if (findNoRolloutReason(workload) !== undefined) return 5
   if (PLATFORM_NAMESPACES.includes(workload.object.metadata.namespace)) return 4
-  if (DATA_STORE_IMAGE.test(parseImageName(pod.spec.containers[0]?.image ?? '').path)) return 3
+  if (findImageFacts(pod.spec.containers[0]?.image ?? '').isDataStore) return 3
   // A volume can block a rollout. The check reports that as a finding, which a team can accept.
   if (podHasClaims(pod)) return 2
   return listServicesOf(workload, objects).length > 0 ? 0 : 1

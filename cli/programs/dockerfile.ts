@@ -4,6 +4,7 @@ import { DockerfileParser } from 'dockerfile-ast'
 import { getErrorMessage } from '#actor-model/base/error-message'
 import { tryCall } from '#actor-model/base/try-call'
 import { getOwnProperty } from '#base/collections/own-property'
+import { findImageFacts } from '#machines/container/images/lookup'
 import { parseSignalName } from '#machines/container/shell/commands/system'
 import { DEFAULT_PATH } from '#machines/container/shell/variables'
 import type { ImageConfig } from '#protocol/program-image'
@@ -60,14 +61,14 @@ function parseAssignments(text: string, variables: Variables, defaults: Variable
   return assigned
 }
 
-function findDistribution(image: string): ImageConfig['distribution'] {
-  if (image.includes('alpine')) return 'alpine'
-  return /(?:^|\/)(?:node|debian|ubuntu)(?:[:@]|$)/.test(image) ? 'debian' : undefined
-}
+/** The distribution that stands for each shell. */
+const DISTRIBUTIONS = { ash: 'alpine', dash: 'debian' } as const
 
 function createStage(image: string): DockerfileStage {
-  const entrypoint = /distroless\/nodejs|chainguard\/node/.test(image) ? ['node'] : []
-  const distribution = findDistribution(image)
+  const facts = findImageFacts(image)
+  const entrypoint = facts.hasNodeEntryPoint ? ['node'] : []
+  const shell = facts.shell ?? facts.builtOn?.shell
+  const distribution = shell && DISTRIBUTIONS[shell]
   const config = { entrypoint, cmd: [], env: {}, workingDir: '/', stopSignal: 'SIGTERM', distribution }
   return { config, copies: [], args: {}, shell: ['/bin/sh', '-c'], hasOwnCmd: false }
 }

@@ -4,7 +4,7 @@ import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { getOwnProperty } from '#base/collections/own-property'
 import { matchesWildcard } from '#base/wildcard'
 import type { AddonImageBehaviour, ContainerHealth, ImageProfile } from '#protocol/workload'
-import { findBuiltInImageBehaviour } from './images.ts'
+import { findImageFacts } from './images/lookup.ts'
 import { parseStressCommand } from './stress.ts'
 
 /** An image behaviour with defaults filled in. */
@@ -40,7 +40,7 @@ export function resolveImageBehaviour(
     resolveUserProfile(behaviours, image, command, annotation),
     parseStressCommand(image, command),
     inferred,
-    findBuiltInImageBehaviour(image),
+    findImageFacts(image).profile,
     DEFAULT_BEHAVIOUR,
   ]
   return Object.assign({}, ...sources.reverse())

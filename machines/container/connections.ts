@@ -10,9 +10,9 @@ import {
   getContainerAgeMs,
   getCurrentShellState,
 } from './container-context.ts'
-import { isNonHttpPort } from './database-images.ts'
 import { isCallingAtStart } from './dependencies/start.ts'
 import type { ContainerResponse } from './dependencies/types.ts'
+import { isNonHttpPort } from './images/databases.ts'
 import { appendToAccessLog, appendToLog } from './log.ts'
 import { listKnownPorts } from './network/container-ports.ts'
 import { FAULT_BODY } from './responses.ts'

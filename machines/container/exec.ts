@@ -20,7 +20,7 @@ import {
   getProcessEnvironment,
 } from './container-context.ts'
 import { isCallingAtStart } from './dependencies/start.ts'
-import { findServerProgram } from './images.ts'
+import { findImageFacts } from './images/lookup.ts'
 import { formatRuncExecError, namesNoExecutable, runsInShell } from './program.ts'
 import { KEEP_PROBING, type PendingContainerCaller } from './responses.ts'
 import { isExecutionDenied } from './shell/permissions.ts'
@@ -80,7 +80,8 @@ function startExec(
     ]
   }
   const hasCommand = program.argv[0]?.startsWith('-') === false
-  const argv = hasCommand ? program.argv : [findServerProgram(config.image) ?? config.image, ...program.argv]
+  const { server } = findImageFacts(config.image)
+  const argv = hasCommand ? program.argv : [server?.process ?? config.image, ...program.argv]
   const current = withMainProgram(getCurrentShellState(context, clock), argv)
   const [shell, result, pid] = startExecProcess(current, getMonotonicTime(clock), {
     ...getProcessEnvironment(context),

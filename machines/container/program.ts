@@ -16,7 +16,6 @@ import type { ProgramReference } from '#protocol/program'
 import type { ImageConfig } from '#protocol/program-image'
 import { ASSUMED_RUN_MS, type ContainerExitStatus, type ContainerInput, type ImageProfile } from '#protocol/workload'
 import { type ResolvedImageBehaviour, resolveImageBehaviour, resolveUserProfile } from './behaviour.ts'
-import { findDatabaseImage, listImageVolumes } from './database-images.ts'
 import { createFileFromBytes } from './file-content.ts'
 import type { ContainerFileSystem, MountedVolume } from './files.ts'
 import {
@@ -29,7 +28,8 @@ import {
   resolveAbsolutePath,
   UNKNOWN_CONTENT_KEY,
 } from './files.ts'
-import { findBuiltInImageBehaviour, findMissingPasswordVariable, startsBuiltInServer } from './images.ts'
+import { findDatabaseImage, findMissingPasswordVariable, listImageVolumes } from './images/databases.ts'
+import { findImageFacts, startsBuiltInServer } from './images/lookup.ts'
 import { findDatabasePing, isDatabaseClient } from './shell/commands/database-pings.ts'
 import { parseSignalName } from './shell/commands/system.ts'
 import { isExecutionDenied } from './shell/permissions.ts'
@@ -92,7 +92,7 @@ export function resolveContainerProgram(
   const command = [...(config.command ?? []), ...(config.args ?? [])].join(' ')
   const profile = resolveContainerProfile({ config, image, behaviours }, command, annotation)
   const argv = resolveArguments(resolveImageBehaviour(behaviours, image, command, annotation), config)
-  const builtIn = findBuiltInImageBehaviour(image) ?? {}
+  const builtIn = findImageFacts(image).profile ?? {}
   const merged = resolveImageBehaviour(behaviours, image, command, annotation, inferFromPodSpec(builtIn, config, argv))
   const behaviour = hasWorkToFinish(merged, builtIn, config) ? failOnSigterm(merged, profile) : merged
   const initError = findInitError(config)

@@ -6,7 +6,6 @@
 import { hashString, type RecordDiagnosticNoteEffect } from '#actor-model/contract'
 import { getOwnProperty } from '#base/collections/own-property'
 import { PLACEHOLDER_VALUE } from '#manifests/placeholders'
-import { type DatabaseImage, findDatabaseImage, resolveDataDirectory } from './database-images.ts'
 import {
   type ContainerFileSystem,
   DIRECTORY_ENTRY,
@@ -14,7 +13,9 @@ import {
   isWithinPath,
   type VolumeFileChange,
 } from './files.ts'
-import { startsBuiltInServer } from './images.ts'
+import { findDatabaseImage, resolveDataDirectory } from './images/databases.ts'
+import { startsBuiltInServer } from './images/lookup.ts'
+import type { DatabaseImage } from './images/types.ts'
 import type { ContainerSimulationGap } from './shell/process.ts'
 import { listVolumeMarks, locateInPodVolume, setVolumeMark } from './volume-marks.ts'
 
@@ -53,8 +54,8 @@ function readPassword(variables: Variables, files: ContainerFileSystem, names: r
 
 function findDataPath(database: DatabaseImage, args: readonly string[], variables: Variables): string | undefined {
   const directory = resolveDataDirectory(database, args, (name) => variables[name])
-  if (directory === undefined || !database.hasDataPerNodeName) return directory
-  return `${directory}/${variables['RABBITMQ_NODENAME'] ?? `rabbit@${variables['HOSTNAME']}`}`
+  if (directory === undefined || database.getNodeFolder === undefined) return directory
+  return `${directory}/${database.getNodeFolder(variables)}`
 }
 
 /** Stores the passwords of a database's first start on its volume, and reports those of a later start that differ. */

@@ -1,9 +1,9 @@
 /** The command lines of stress(1) and stress-ng(1) declare their usage. */
 import type { ImageProfile } from '#protocol/workload'
+import { findImageFacts } from './images/lookup.ts'
 
 /** In a longer script, the usage would last for only a part of the container's life. */
 const STRESS_COMMAND = /^(?:\S*sh(?: -\w*)+\s+(?:exec )?)?(?:\S*\/)?(stress(?:-ng)?) [^;&|\n]*;?$/
-const STRESS_IMAGE = /(?:^|\/)(stress(?:-ng)?)(?:[:@]|$)/
 /** With these options, the workers do nothing, or stop at a time that depends on the machine. */
 const UNKNOWN_DURATION = / (?:-n|--dry-run|--[\w-]+-ops)\b/
 /** stress takes the last of them, whereas stress-ng adds up the workers. */
@@ -30,7 +30,7 @@ function parseAmount(text: string, units: Readonly<Record<string, number>> = { '
 export function parseStressCommand(image: string, command: string): Partial<ImageProfile> {
   const line = joinContinuedLines(command)
   const isEntrypoint = line.startsWith('-')
-  const program = (isEntrypoint ? STRESS_IMAGE.exec(image) : STRESS_COMMAND.exec(line))?.[1]
+  const program = isEntrypoint ? findImageFacts(image).stressProgram : STRESS_COMMAND.exec(line)?.[1]
   if (program === undefined) return {}
   // The shell has a `-c` too.
   const options = ` ${line.slice(isEntrypoint ? 0 : line.indexOf(program))}`
@@ -92,7 +92,7 @@ function mayAffect(option: string, field: UsageField): boolean {
 /** Lists the kinds of usage that stress or stress-ng may have in this command, and that `parseStressCommand` leaves out. */
 export function listUncountedUsage(image: string, command: string): UsageField[] {
   const line = joinContinuedLines(command)
-  const isEntrypoint = STRESS_IMAGE.test(image) && (line === '' || line.startsWith('-'))
+  const isEntrypoint = findImageFacts(image).stressProgram !== undefined && (line === '' || line.startsWith('-'))
   // Without arguments, the image's own apply, which are unknown.
   const calls = isEntrypoint ? [line] : listStressCalls(line).filter((call) => call !== '')
   const isParsed = Object.keys(parseStressCommand(image, command)).length > 0

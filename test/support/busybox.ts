@@ -77,7 +77,7 @@ export function runInSimulatedShell(
 ) {
   const files = { ...emptyFileSystem, files: emptyFileSystem.files.set(environment.directory, DIRECTORY_ENTRY) }
   // The image `busybox` has no other shell.
-  const defaultImage = /\b[bd]ash\b/.test(shell ?? script) ? 'busybox-with-shells' : 'busybox'
+  const defaultImage = /\b[bd]ash\b/.test(shell ?? script) ? 'shells:busybox' : 'busybox'
   const container = {
     hostname: hostname(),
     image: image ?? defaultImage,

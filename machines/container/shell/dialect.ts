@@ -1,15 +1,14 @@
 /** Which shell and which tools an image has. */
+import { findImageFacts } from '../images/lookup.ts'
 import { recordShellSimulationGap, type ShellProcess, type ShellRunContext, writeToShellOutputSink } from './process.ts'
 import type { ShellDialect } from './syntax.ts'
 
-export const isBusyBoxImage = (image: string): boolean => /busybox|alpine/.test(image)
+export const isBusyBoxImage = (image: string): boolean => findImageFacts(image).shell === 'ash'
 
-/** The `sh` of any other image is taken for ash. */
-const IMAGE_WITH_DASH = /(?:^|\/)(?:debian|ubuntu)(?:[:@]|$)/
-
+/** An `sh` that the catalogue does not know is taken for ash. */
 export function selectDialect(name: string, image: string): ShellDialect {
   if (name.endsWith('bash')) return 'bash'
-  return name.endsWith('dash') || IMAGE_WITH_DASH.test(image) ? 'dash' : 'ash'
+  return name.endsWith('dash') ? 'dash' : (findImageFacts(image).shell ?? 'ash')
 }
 
 /** Whether the shell is only taken for ash. */
@@ -27,20 +26,14 @@ export function assumeExports(run: ShellRunContext, process: ShellProcess, names
   if (name !== undefined) recordShellSimulationGap(run, 'tool-variant', `sh passes on ${name} as BusyBox does`)
 }
 
-const BUSYBOX_BASE_IMAGE = /(?:^|\/)(?:busybox|alpine)(?:[:@]|$)/
-const DEBIAN_SERVER_IMAGE = /(?:^|\/)(?:nginx|httpd|redis|postgres)(?:[:@]|$)/
-const TOOLS_MISSING_IN_DEBIAN = ['ash', 'busybox', 'nc', 'nslookup', 'usleep', 'wget']
-
 /** Whether a base image, in which nothing has been installed, lacks a tool that the shell simulates. */
 export function lacksTool({ image, hasOtherPrograms }: ShellRunContext, tool: string): boolean {
-  if (hasOtherPrograms) return false
-  if (BUSYBOX_BASE_IMAGE.test(image)) return tool === 'bash' || tool === 'dash'
-  return IMAGE_WITH_DASH.test(image) && TOOLS_MISSING_IN_DEBIAN.includes(tool)
+  return !hasOtherPrograms && findImageFacts(image).missingTools?.includes(tool) === true
 }
 
 /** Most tags of these servers lack the tool, but some have it, and a script may have installed it. */
 export function assumeToolExists(run: ShellRunContext, tool: string): void {
-  if (TOOLS_MISSING_IN_DEBIAN.includes(tool) && DEBIAN_SERVER_IMAGE.test(run.image) && !isBusyBoxImage(run.image))
+  if (findImageFacts(run.image).doubtfulTools.includes(tool))
     recordShellSimulationGap(run, 'tool-variant', `${run.image} has ${tool}`)
 }
 

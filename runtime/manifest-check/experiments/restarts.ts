@@ -1,8 +1,8 @@
 /** Experiments that restart a container in changed conditions: with leftover files, an expired Job or lost data. */
 
 import { getPodClaims } from '#api/storage/pod-claims'
-import { findDataLocation } from '#machines/container/database-images'
 import { isWithinPath } from '#machines/container/files'
+import { findDataLocation } from '#machines/container/images/databases'
 import type { core, Job, Pod } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { listConfiguration } from '#runtime/cluster-state/queries/configuration'

@@ -9,7 +9,7 @@ import { describePortAssumption } from '#machines/container/assumptions'
 import { FAILED_START_CODE } from '#machines/container/dependencies/calls'
 import { isCalledFor } from '#machines/container/dependencies/rules'
 import type { ResolvedDependency } from '#machines/container/dependencies/types'
-import { findBuiltInImageBehaviour, startsBuiltInServer } from '#machines/container/images'
+import { findImageFacts, startsBuiltInServer } from '#machines/container/images/lookup'
 import type { ApiObject, core, Pod } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
@@ -36,7 +36,7 @@ export function isAssumed(
 ): boolean {
   const pod = getTemplatePod(object)
   return (only ? [only] : pod.spec.containers).some((container) => {
-    const builtIn = findBuiltInImageBehaviour(container.image ?? '') ?? {}
+    const builtIn = findImageFacts(container.image ?? '').profile ?? {}
     const isBuiltIn =
       builtIn.toolsOnly || (builtIn[field] !== undefined && startsBuiltInServer(getArguments(container)))
     return !isBuiltIn && getUserProfile(cluster, pod, container)[field] === undefined
@@ -48,7 +48,7 @@ export const hasUnknownStartupTime = (cluster: ClusterView, object: ApiObject, c
 
 /** Whether a container's start-up time comes from the built-in profile of a server, and not from the user. */
 export const hasBuiltInStartupTime = (cluster: ClusterView, object: ApiObject, container: core.Container): boolean =>
-  findBuiltInImageBehaviour(container.image ?? '')?.readyAfterMs !== undefined &&
+  findImageFacts(container.image ?? '').profile?.readyAfterMs !== undefined &&
   startsBuiltInServer(getArguments(container)) &&
   getUserProfile(cluster, getTemplatePod(object), container).readyAfterMs === undefined
 

@@ -3,7 +3,7 @@
 import { groupBy } from '#actor-model/base/collections'
 import { parseImageName } from '#api/meta/image-name'
 import { deepEqual } from '#base/collections/equality'
-import { findDatabaseImage } from '#machines/container/database-images'
+import { findDatabaseImage } from '#machines/container/images/databases'
 import { findReloadAnnotation } from '#manifests/reloaders'
 import { listConfiguration } from '#runtime/cluster-state/queries/configuration'
 import { listDroppedCalls } from '#runtime/cluster-state/queries/dropped-calls'

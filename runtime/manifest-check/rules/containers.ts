@@ -5,7 +5,7 @@
 
 import { parseImageName } from '#api/meta/image-name'
 import { listUsedVolumes } from '#api/storage/used-volumes'
-import { findDatabaseImage } from '#machines/container/database-images'
+import { findDatabaseImage } from '#machines/container/images/databases'
 import { listProjections } from '#machines/node/kubelet/pod/references'
 import type { ApiObject, core, StatefulSet } from '#protocol/objects'
 import { listConfiguration, mentionsPort } from '#runtime/cluster-state/queries/configuration'

@@ -2,7 +2,7 @@
 
 import { isCredentialName } from '#base/credentials'
 import { splitServiceUrl } from '#base/net/service-url'
-import { findDatabaseImage } from '#machines/container/database-images'
+import { findDatabaseImage } from '#machines/container/images/databases'
 import type { Service } from '#protocol/objects'
 import { findServiceByHost, isAddressVariable } from '#runtime/cluster-state/queries/dependencies'
 import { getId, getTemplatePod, selectsPod } from '#runtime/cluster-state/queries/pod-templates'

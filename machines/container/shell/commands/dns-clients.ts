@@ -1,6 +1,8 @@
 /** `nslookup` and `getent`. */
+
 import { parseIpv4 } from '#base/net/ipv4'
 import type { DnsRecord, DnsRecordType } from '#protocol/network'
+import { findImageFacts } from '../../images/lookup.ts'
 import { readResolverConfig } from '../../network/resolver.ts'
 import type { RequestResult } from '../../network/types.ts'
 import { stubUnsimulatedProgram } from '../unknown.ts'
@@ -43,8 +45,10 @@ const stripRootDot = (name: string): string => name.replace(/\.$/, '')
  * Since BusyBox 1.29, nslookup bypasses the C library. It queries every search domain for a name without dots and none
  * for other names, and fails if any query fails.
  */
-const hasStandaloneNslookup = (image: string): boolean =>
-  /(?:^|\/)(?:busybox|alpine)(?:[:@]|$)/.test(image) && !/busybox:1\.2[0-8]\b/.test(image)
+function hasStandaloneNslookup(image: string): boolean {
+  const facts = findImageFacts(image)
+  return facts.hasStandaloneNslookup?.(facts.version) === true
+}
 
 function listQueryNames(host: string, searches: readonly string[], image: string): readonly string[] {
   if (parseIpv4(host) !== undefined) return [`${host.split('.').reverse().join('.')}.in-addr.arpa.`]

@@ -1,8 +1,8 @@
 /** What `curl` and `wget` share. TLS is assumed to succeed. Only the user's own program reads a request's body. */
 import { formatHostWithPort, type ParsedUrl, parseUrl } from '#base/net/url'
 import { type PacketPayload, toHttpHeaders } from '#protocol/packet'
+import { isAbridgedPage } from '../../images/lookup.ts'
 import type { RequestResult } from '../../network/types.ts'
-import { isAbridgedPage } from '../../web/stock-servers.ts'
 import { UnsupportedScriptError } from '../limits.ts'
 import { type ProcessBlockReason, recordShellSimulationGap } from '../process.ts'
 import { ANONYMOUS_USER, awaitAccessReview, parseHttpAccess, readTokenUser, recordDenial } from './api-access.ts'

@@ -1,6 +1,6 @@
 /** Simulated process, network and system utilities, such as `sleep`, `kill`, `ps` and `httpd`. */
 
-import { findServerProgram } from '../../images.ts'
+import { findImageFacts } from '../../images/lookup.ts'
 import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
 import { findShellProcess, recordShellSimulationGap } from '../process.ts'
 import { SIGNAL_NUMBERS, type SignalName } from '../signal-types.ts'
@@ -175,7 +175,7 @@ function killByName(
   const { title = run.image, isShell } = findShellProcess(run, 1) ?? {}
   const [command = ''] = title.split(' ')
   const isSupported = operands.length === 1 && /^\w[\w.-]*$/.test(pattern)
-  const server = findServerProgram(run.image)
+  const server = findImageFacts(run.image).server?.process
   const isUnnamed = command === run.image && server === undefined
   if (!isSupported || isShell || isUnnamed) return stubUnsimulatedProgram(invocation, tool)
   const program = command.split('/').at(-1) ?? ''

@@ -1,8 +1,8 @@
 /** Names, in a failure, a database whose data is not on the pod's volume, because a volume of its image lies between. */
 
 import type { ContainerContext } from '#machines/container/container-context'
-import { findDatabaseImage, resolveDataDirectory } from '#machines/container/database-images'
 import { findMountForPath } from '#machines/container/files'
+import { findDatabaseImage, resolveDataDirectory } from '#machines/container/images/databases'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { readContext } from '#runtime/cluster-state/queries/actor-context'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { emptyFileSystem } from '#machines/container/files'
-import { findNginxPorts } from '#machines/container/web/nginx-ports'
+import { findNginxPorts } from '#machines/container/images/nginx-configuration'
 import { NGINX_PORT_CASES } from '#test/support/nginx-ports'
 
 test.each(NGINX_PORT_CASES)('the ports of nginx with %s', (_, mounts, ports) => {
