@@ -101,7 +101,8 @@ function rejectForeignEvent({ id }: AnyStateMachine, event: EventObject): never 
   )
 }
 
-function indexGraph(graph: ModelGraph, isRecorded: boolean) {
+/** Gives each node of a graph its own snapshot object, and each edge its event and a key. */
+export function indexGraph(graph: ModelGraph, isRecorded: boolean) {
   const snapshots = new Map<ModelNode, AnyMachineSnapshot>()
   const vertices = new Map<AnyMachineSnapshot, Vertex>()
   const events = new Map<ModelNode, ModelEvent>()

@@ -184,7 +184,8 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
   /**
    * Which sequences of events to test. With `'transitions'`, the default, the paths together take every transition from
    * every snapshot, which is a state together with its context. `'shortest'` takes a shortest path to each snapshot,
-   * and `'simple'` takes every path without a cycle. `'random'` takes random walks, so the model may be infinite.
+   * and `'simple'` takes every path without a cycle, but refuses a model with more than 100,000. `'random'` takes random
+   * walks, so the model may be infinite.
    *
    * Without this option, a system in memory also takes 50 random walks of 100 events, once the paths have passed. That is
    * a system without a cluster or a `clock`, none of whose functions has returned a promise. With `'random'`, an async

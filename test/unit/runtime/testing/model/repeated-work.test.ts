@@ -2,6 +2,8 @@
 import { expect, it } from 'vitest'
 import { type AnyMachineSnapshot, assign, createMachine } from 'xstate'
 import { createMachineModel, runModel } from '#runtime/public-api/testing'
+import { formatPath } from '#runtime/testing/model/paths/path'
+import { planModelTest } from '#runtime/testing/model/planning/test-plan'
 
 const MAX = 30
 type Counter = { count: number }
@@ -37,11 +39,27 @@ it('computes each edge once for the paths and their coverage', async () => {
   expect(calls.accepted).toBe(EDGES)
 })
 
-it('computes each edge at most once more for the walks', async () => {
+it('computes no step again for the walks, whether a guard accepts or refuses its event', async () => {
   const { calls, test } = createCounterTest()
   const verdict = await runModel({ ...test, warnings: { 'refused-events': 'off' } })
   expect(verdict).toMatchObject({ status: 'passed', coverage: { walks: 50 } })
-  expect(calls.accepted).toBeLessThanOrEqual(2 * EDGES)
+  expect(calls).toEqual({ accepted: EDGES, refused: 2 })
+})
+
+it('gives a seed the same walks through parallel states, whether or not the whole graph is known', async () => {
+  const createToggle = (type: string) => ({
+    initial: 'off',
+    states: { off: { on: { [type]: 'on' } }, on: { on: { [`${type}Again`]: 'off' } } },
+  })
+  const machine = createMachine({ type: 'parallel', states: { a: createToggle('a'), b: createToggle('b') } })
+  const events = Object.fromEntries(machine.events.map((type) => [type, () => undefined]))
+  const listWalks = (traversal: { maxStates?: number }) => {
+    const plan = planModelTest({ machine, setup: () => ({}), events, states: { '*': () => true }, count: 5, traversal })
+    return [...(plan.getWalks?.().generate() ?? [])].map(formatPath)
+  }
+  const walks = listWalks({})
+  expect(walks).toHaveLength(5)
+  expect(walks).toEqual(listWalks({ maxStates: 3 }))
 })
 
 it('measures the coverage of a path that has an ignored event, or that leaves the graph', () => {

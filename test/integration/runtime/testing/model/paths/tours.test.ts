@@ -1,3 +1,4 @@
+import { getSimplePaths } from '@xstate/graph'
 import { describe, expect, test } from 'vitest'
 import { type AnyMachineSnapshot, type AnyStateMachine, assign, createMachine, raise } from 'xstate'
 import type { ModelTest } from '#runtime/testing/model/options/test-options'
@@ -108,6 +109,39 @@ test('shortest paths take the direct way, omit prefixes in the same state, and e
 test('a listed path runs even if another begins with it', () => {
   const paths = [[{ type: 'a' }, { type: 'back' }], [{ type: 'a' }]]
   expect(listPaths(star, { paths })).toEqual(['a → back', 'a'])
+})
+
+describe('simple paths', () => {
+  /** Each state has a transition to every other one. */
+  function createClique(size: number): AnyStateMachine {
+    const names = Array.from({ length: size }, (_, i) => `s${i}`)
+    const on = Object.fromEntries(names.map((name) => [`to-${name}`, name]))
+    return createMachine({ initial: 's0', states: Object.fromEntries(names.map((name) => [name, { on }])) })
+  }
+
+  test('are the longest of those of @xstate/graph, in its order', () => {
+    const machine = createClique(5)
+    const expected = getSimplePaths(machine)
+      .filter(({ steps }) => steps.length === 5)
+      .map(({ steps }) =>
+        steps
+          .slice(1)
+          .map(({ event }) => event.type)
+          .join(' → '),
+      )
+    expect(expected).toHaveLength(24)
+    expect(listPaths(machine, { paths: 'simple' })).toEqual([...expected, 'initial state'])
+  })
+
+  test('are generated for 13,700 routes without a cycle', () => {
+    expect(plan(createClique(8), { paths: 'simple' }).paths).toHaveLength(5_040 + 1)
+  })
+
+  test.each([9, 30])('are refused for %i states that all lead to each other', (size) => {
+    expect(() => plan(createClique(size), { paths: 'simple' })).toThrow(
+      /paths: 'simple' would generate more than 100000 paths.*Remove the option/,
+    )
+  })
 })
 
 describe('a list of payloads', () => {
