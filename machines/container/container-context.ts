@@ -44,7 +44,7 @@ import type { DependencyState, IncomingRequest, UnknownAddresses } from './depen
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { type AccessLog, getContainerLog, markIncompleteLog, rotateLog } from './log.ts'
 import { pushLogLines } from './log-follow.ts'
-import { reportMemoryDemand, reportMemoryPeak } from './memory/container-side.ts'
+import { getMemoryLimitBytes, reportMemoryDemand, reportMemoryPeak } from './memory/container-side.ts'
 import { syncShellPorts } from './network/container-ports.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
 import type { FailedConnection } from './network/types.ts'
@@ -203,10 +203,12 @@ export function createContainerContext(containerInput: ContainerInput, clock: Ho
   }
 }
 
+type ProcessOrigin = Pick<ContainerContext, 'config' | 'hostname' | 'program' | 'siblingMemoryBytes'>
+
 /**
  * Returns the environment variables, working directory and image traits that each process of the container starts with.
  */
-export function getProcessEnvironment(container: Pick<ContainerContext, 'config' | 'hostname' | 'program'>) {
+export function getProcessEnvironment(container: ProcessOrigin) {
   const { config, hostname, program } = container
   const traits = getProcessTraits(container)
   const { uid } = resolveUser(traits.settings)
@@ -214,8 +216,9 @@ export function getProcessEnvironment(container: Pick<ContainerContext, 'config'
 }
 
 /** Returns what each process starts with, apart from its variables. */
-function getProcessTraits({ config, hostname, program }: Pick<ContainerContext, 'config' | 'hostname' | 'program'>) {
-  const settings = toProcessSettings(config, program.behaviour)
+function getProcessTraits(container: ProcessOrigin) {
+  const { config, hostname, program } = container
+  const settings = { ...toProcessSettings(config, program.behaviour), memoryLimitBytes: getMemoryLimitBytes(container) }
   return {
     directory: config.workingDir ?? program.packageFolder ?? '/',
     hostname,

@@ -51,7 +51,7 @@ import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput
 import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './faults.ts'
 import { getContainerLog, markIncompleteLog } from './log.ts'
 import { type LogDue, pushWholeLog } from './log-follow.ts'
-import { reportMemoryPeak } from './memory/container-side.ts'
+import { getMemoryLimitBytes, reportMemoryPeak } from './memory/container-side.ts'
 import { bindContainerPorts } from './network/container-ports.ts'
 import { stopKubectlCommands } from './network/container-requests.ts'
 import { readResolverConfig } from './network/resolver.ts'
@@ -342,9 +342,12 @@ export const containerSetup = setup({
     'record component exit': update('process.exited', (context, { exitCode }, clock) => ({
       exit: createExitStatus(context, exitCode, false, clock),
     })),
-    'update resource limits': update('limits.changed', ({ config }, { resources }) => ({
-      config: { ...config, resources },
-    })),
+    'update resource limits': update('limits.changed', (context, { resources }) => {
+      const { shell } = context
+      const config = { ...context.config, resources }
+      const settings = { ...shell.settings, memoryLimitBytes: getMemoryLimitBytes({ ...context, config }) }
+      return { config, shell: { ...shell, settings } }
+    }),
     'cancel program timers': effect(() => [cancelTimer('script'), cancelTimer('life')]),
   },
 })

@@ -11,17 +11,20 @@ type Container = Pick<ContainerInput, 'runtime' | 'config' | 'network' | 'siblin
 export const reportMemoryDemand = (context: Container, neededBytes: number): Effect[] =>
   reportToOomKiller(context, 'memory.demandChanged', neededBytes)
 
-/** Reports a process that has taken all the memory that its limits and the node allow. */
-export function reportMemoryPeak(context: Container): Effect[] {
+/** Returns the memory at which a process exceeds its container's limit, its pod's limit or its node. */
+export function getMemoryLimitBytes(context: Pick<Container, 'config' | 'siblingMemoryBytes'>): number {
   const { resources, nodeMemory } = context.config
   const toLimitBytes = (limit: string | undefined) => parseQuantityValue(limit) || Infinity
-  const peakBytes = Math.min(
+  return Math.min(
     toLimitBytes(resources.limits?.['memory']),
     toLimitBytes(resources.podMemoryLimit) - (context.siblingMemoryBytes ?? 0),
-    parseQuantityValue(nodeMemory) + 1,
+    toLimitBytes(nodeMemory) + 1,
   )
-  return reportToOomKiller(context, 'memory.peaked', peakBytes)
 }
+
+/** Reports a process that has taken all the memory that its limits and the node allow. */
+export const reportMemoryPeak = (context: Container): Effect[] =>
+  reportToOomKiller(context, 'memory.peaked', getMemoryLimitBytes(context))
 
 function reportToOomKiller(
   context: Container,

@@ -28,6 +28,7 @@ import {
 import { exitProcess } from './process-exit.ts'
 import { applyRedirections, expandRedirections } from './redirect.ts'
 import { invokeCommand, runSimpleCommand } from './simple-command.ts'
+import { PendingConnection } from './sockets.ts'
 import type { ShellAndOrList, ShellCaseCommand, ShellCommand, ShellPipeline, ShellScript } from './syntax.ts'
 import { leaveFrame, unwindStack } from './unwind.ts'
 import { setVariable } from './variables.ts'
@@ -299,7 +300,7 @@ function continueFor(process: Mutable<ShellProcess>, frame: Frame<'for'>): void 
   pushShellStackFrames(process, { ...frame, next: frame.next + 1 }, createShellScriptStackFrame(frame.of.body))
 }
 
-/** Expands and runs a command. At each `$(…)`, it undoes the expansion, waits for the output, and starts again. */
+/** Expands and runs a command. At each `$(…)` or connection, it undoes the expansion, waits, and starts again. */
 function expandAndRun(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Frame<'expanding'>): void {
   const { of, substitution } = frame
   if (substitution !== undefined && hasWriter(run, substitution.source)) {
@@ -314,8 +315,14 @@ function expandAndRun(run: ShellRunContext, process: Mutable<ShellProcess>, fram
   if (substitution !== undefined) process.status = substitution.previousStatus
   const { variables, unexported, unsetExports, status } = process
   try {
-    runExpandableCommand(run, process, of, new ShellWordExpander(run, process, outputs))
+    runExpandableCommand(run, process, frame, new ShellWordExpander(run, process, outputs))
   } catch (thrown) {
+    if (thrown instanceof PendingConnection) {
+      Object.assign(process, { variables, unexported, unsetExports })
+      pushShellStackFrames(process, { is: 'expanding', of, outputs, connections: frame.connections ?? [] })
+      process.blocked = thrown.wait
+      return
+    }
     if (!(thrown instanceof PendingSubstitution)) throw thrown
     const source = openPipe(run)
     const child = forkProcess(run, process, { out: { to: 'pipe', pipe: source.pipe } })
@@ -332,12 +339,12 @@ function expandAndRun(run: ShellRunContext, process: Mutable<ShellProcess>, fram
 function runExpandableCommand(
   run: ShellRunContext,
   process: Mutable<ShellProcess>,
-  command: Frame<'expanding'>['of'],
+  { of: command, connections = [] }: Frame<'expanding'>,
   expander: ShellWordExpander,
 ): void {
   switch (command.is) {
     case 'simple':
-      return runSimpleCommand(run, process, command, expander)
+      return runSimpleCommand(run, process, command, expander, connections)
     case 'for': {
       const fields = command.words.flatMap((word) => expander.expandToFields(word))
       expander.rejectIncompleteGlob()
@@ -348,7 +355,7 @@ function runExpandableCommand(
     case 'test':
       return runTest(run, process, command, expander)
     case 'redirected':
-      if (applyRedirections(run, process, expandRedirections(command.redirects, expander)))
+      if (applyRedirections(run, process, expandRedirections(run, process, command.redirects, expander, connections)))
         startCommand(run, process, command.command)
       else if (process.dialect !== 'ash') pushShellStackFrames(process, { is: 'errexit' })
   }

@@ -218,6 +218,7 @@ function convertArithmeticFor(node: Bash.ArithmeticFor, context: ParserContext):
 
 const REDIRECT_MODES = {
   '<': 'read',
+  '<>': 'read-write',
   '>': 'write',
   '&>': 'write',
   '>|': 'overwrite',
@@ -236,7 +237,6 @@ function convertRedirect(node: Bash.Redirection, context: ParserContext): readon
   const { operator } = node
   if (operator === '<<<' || operator === '&>>') requireDialect(context, operator, 'bash')
   if (operator === '<<<') return [{ descriptor, mode: 'text', word: [...word, createText('\n')] }]
-  if (operator === '<>') return [{ descriptor, mode: 'read', word: [unsupported('<>')] }]
   const redirect = { descriptor, mode: REDIRECT_MODES[operator], word }
   if (!operator.startsWith('&')) return [redirect]
   requireDialect(context, operator, 'ash', 'bash')

@@ -33,6 +33,7 @@ export function takeFromPipe(
   source: ShellInputSource,
   length = Number.POSITIVE_INFINITY,
 ): string {
+  if (source.isSocket) throw new UnsupportedScriptError('the data that is read from /dev/tcp', 'network-client')
   const text = peekPipe(run, source)
   if (run.partlyReadPipes?.includes(source.pipe))
     throw new UnsupportedScriptError('the rest of an input of which a tool has read a part')

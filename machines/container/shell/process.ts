@@ -35,12 +35,13 @@ import type {
   ShellWhileLoop,
 } from './syntax.ts'
 
-/** The destination of an output stream: the container log, a file, a pipe, the result of an exec, or `/dev/null`. */
+/** The destination of an output stream: the container log, a file, a pipe, the result of an exec, a connection or `/dev/null`. */
 export type ShellOutputSink =
   | { readonly to: 'log'; readonly stream: 'stdout' | 'stderr' }
   | { readonly to: 'file'; readonly path: string }
   | { readonly to: 'collector'; readonly pid: number; readonly stream: 'stdout' | 'stderr' }
   | { readonly to: 'pipe'; readonly pipe: number }
+  | { readonly to: 'socket' }
   | { readonly to: 'nothing' }
 /** The read end of a pipe. */
 export interface ShellInputSource {
@@ -48,6 +49,8 @@ export interface ShellInputSource {
   readonly pipe: number
   /** The file whose text the pipe holds, with its length when it was opened. */
   readonly file?: { readonly path: string; readonly length: number }
+  /** Set for a connection of Bash, whose data is unknown. */
+  readonly isSocket?: true
 }
 export type ShellStream = ShellOutputSink | ShellInputSource
 type ShellStreams = Partial<Pick<ShellProcess, 'input' | 'out' | 'err' | 'descriptors' | 'isStdinOpen'>>
@@ -125,7 +128,7 @@ export type ProcessBlockReason =
   | { readonly on: 'pipe'; readonly source: ShellInputSource; readonly seenLength?: number }
   /** In `nc -l`, which serves one connection. */
   | { readonly on: 'connection'; readonly port: number; readonly reply: string; readonly program: readonly string[] }
-  /** In a network client, which is invoked again with the result appended to `results`. */
+  /** In a network client, which is invoked again with the result appended to `results`, or in a redirection of Bash. */
   | {
       readonly on: 'network'
       readonly id: number
@@ -169,6 +172,8 @@ export type ShellStackFrame =
       readonly is: 'expanding'
       readonly of: ExpandableShellCommand
       readonly outputs: readonly SubstitutionResult[]
+      /** The results of its redirections to `/dev/tcp`, once it has started to connect. */
+      readonly connections?: readonly RequestResult[]
       /** The pipe of the substitution that is running, and `$?` from before it. */
       readonly substitution?: { readonly source: ShellInputSource; readonly previousStatus: number }
     }
@@ -318,6 +323,9 @@ export interface ProcessSettings {
   readonly supplementalGroups?: readonly number[] | undefined
   readonly sharesProcesses?: boolean | undefined
   readonly cpuCount?: number | undefined
+  /** A process that takes this much memory is OOM-killed. */
+  readonly memoryLimitBytes?: number | undefined
+  readonly terminationMessagePath?: string | undefined
   /** The workload or bare pod, as `Kind/namespace/name`. */
   readonly workload?: string | undefined
   /** Set in a Job, an init container or a pod that runs once, but not in a sidecar. */
@@ -532,7 +540,9 @@ export function writeToShellOutputSink(run: ShellRunContext, sink: ShellOutputSi
   if (sink.to === 'log') run.output.push({ at: getWallClockTime(run), stream: sink.stream, text })
   else if (sink.to === 'file') writeToOpenFile(run, sink.path, text)
   else if (sink.to === 'pipe') writeToPipe(run, sink.pipe, text)
-  else if (sink.to === 'collector') {
+  else if (sink.to === 'socket') {
+    if (text.trim() !== '') recordShellSimulationGap(run, 'network-client', 'the data that is written to /dev/tcp')
+  } else if (sink.to === 'collector') {
     const collector = findShellProcess(run, sink.pid)
     if (collector !== undefined) {
       checkShellLimit('characters in a pipe or file', collector.collected[sink.stream].length + text.length)

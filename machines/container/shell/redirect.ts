@@ -2,6 +2,7 @@
 
 import { isContentKnown } from '../file-content.ts'
 import { createTextFile, getFileEntry, resolveAbsolutePath } from '../files.ts'
+import type { RequestResult } from '../network/types.ts'
 import { toPipeData } from './binary-data.ts'
 import { writeShellError } from './dialect.ts'
 import { FatalShellError } from './errors.ts'
@@ -15,29 +16,40 @@ import {
   type ShellRunContext,
   type ShellStream,
   setContainerFile,
+  writeToShellOutputSink,
 } from './process.ts'
 import { reportStaleRead } from './skipped-writes.ts'
+import { connectSocket, SOCKET_PATH, type SocketConnection } from './sockets.ts'
 import type { ShellRedirect } from './syntax.ts'
 import { checkFileWrite, findCreationError, rejectUnknownFile } from './unknown-files.ts'
 import { withEntry } from './variables.ts'
 
-type ExpandedRedirect = Omit<ShellRedirect, 'word'> & { readonly target: string; readonly error?: string }
+interface ExpandedRedirect extends Omit<ShellRedirect, 'word'> {
+  readonly target: string
+  readonly error?: string
+  readonly socket?: SocketConnection | undefined
+}
 
+/** @param connections The results of the connections that these redirections have made so far. */
 export function expandRedirections(
+  run: ShellRunContext,
+  process: ShellProcess,
   redirects: readonly ShellRedirect[],
   expander: ShellWordExpander,
+  connections: readonly RequestResult[],
 ): readonly ExpandedRedirect[] {
+  const results = [...connections]
   return redirects.map(({ descriptor, mode, word }) => {
+    if (mode !== 'text') {
+      const target = expander.expandToFileName(word)
+      const socket = mode === 'copy' ? undefined : connectSocket(run, process, target, results)
+      return { descriptor, mode, target, socket }
+    }
     try {
-      return {
-        descriptor,
-        mode,
-        target: mode === 'text' ? expander.expandToString(word) : expander.expandToFileName(word),
-      }
+      return { descriptor, mode, target: expander.expandToString(word) }
     } catch (error) {
       // An error in a here-document fails only its command.
-      if (mode === 'text' && error instanceof FatalShellError)
-        return { descriptor, mode, target: '', error: error.message }
+      if (error instanceof FatalShellError) return { descriptor, mode, target: '', error: error.message }
       throw error
     }
   })
@@ -60,6 +72,11 @@ export function applyRedirections(
   if (new Set(truncated.map(({ target }) => target)).size < truncated.length)
     throw new UnsupportedScriptError('two redirections to the same file')
   for (const redirect of redirects) {
+    if (redirect.socket?.failures.length) {
+      for (const failure of redirect.socket.failures) writeToShellOutputSink(run, process.err, `bash: ${failure}\n`)
+      process.status = 1
+      return false
+    }
     const opened = redirect.error ?? openStream(run, process, redirect)
     if (typeof opened === 'string') {
       writeShellError(run, process, 'sh', opened)
@@ -82,6 +99,7 @@ const MAX_DESCRIPTOR = 255
 function setStream(process: Mutable<ShellProcess>, descriptor: number, stream: ShellStream | undefined): void {
   if (descriptor > 2 && descriptor <= MAX_DESCRIPTOR)
     process.descriptors = withEntry(process.descriptors, descriptor, stream)
+  else if (descriptor === 0 && stream?.to === 'socket') setStream(process, 0, { ...NO_INPUT, isSocket: true })
   else if (descriptor === 0 && stream?.to === 'reader') {
     process.isStdinOpen &&= stream === process.input
     process.input = stream
@@ -96,7 +114,7 @@ const STANDARD_DEVICES = ['/dev/stdin', '/dev/stdout', '/dev/stderr']
 function openStream(
   run: ShellRunContext,
   process: ShellProcess,
-  { mode, target }: ExpandedRedirect,
+  { mode, target, socket }: ExpandedRedirect,
 ): ShellStream | string | undefined {
   const duplicate = (descriptor: number) => getStream(process, descriptor) ?? `${descriptor}: Bad file descriptor`
   if (mode === 'text') return openPipe(run, target)
@@ -104,8 +122,12 @@ function openStream(
     if (!/^(?:\d+|-)$/.test(target)) throw new UnsupportedScriptError('>& with a file name')
     return target === '-' ? undefined : duplicate(Number(target))
   }
+  if (socket !== undefined) return { to: 'socket' }
+  // No image has such a file, whatever else it contains.
+  if (SOCKET_PATH.test(target))
+    return mode === 'read' ? `can't open ${target}: no such file` : `can't create ${target}: nonexistent directory`
+  if (mode === 'read-write') throw new UnsupportedScriptError('<>')
   const path = resolveAbsolutePath(target, process.directory)
-  if (/^\/dev\/(?:tcp|udp)\//.test(path)) throw new UnsupportedScriptError(path, 'network-client')
   if (path === '/dev/null') return mode === 'read' ? { ...NO_INPUT } : { to: 'nothing' }
   if (STANDARD_DEVICES.includes(path)) return duplicate(STANDARD_DEVICES.indexOf(path))
   const [, ownDescriptor] = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path) ?? []

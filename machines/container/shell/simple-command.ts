@@ -59,10 +59,11 @@ export function runSimpleCommand(
   process: Mutable<ShellProcess>,
   command: ShellSimpleCommand,
   expander: ShellWordExpander,
+  connections: readonly RequestResult[],
 ): void {
   rejectUnknownCommandVariable(run, process, command)
   const argv = command.words.flatMap((word) => expander.expandToFields(word))
-  const redirects = expandRedirections(command.redirects, expander)
+  const redirects = expandRedirections(run, process, command.redirects, expander, connections)
   const saved = command.assignments.map(({ name }) => saveVariable(process, name))
   for (const { name, word } of command.assignments) setVariable(process, name, expander.expandToString(word))
   // All words are expanded. From here on, no substitution can make the command start again.
@@ -151,7 +152,7 @@ function rejectUnknownCommandVariable(
       throw new UnsupportedScriptError(`$${part.name}`, 'unknown-program')
 }
 
-/** Passes the result of a request to the network client that waits for it. */
+/** Passes the result of a request to the network client or the redirection that waits for it. */
 export function resumeNetworkCommand(
   run: ShellRunContext,
   process: Mutable<ShellProcess>,
@@ -164,7 +165,10 @@ export function resumeNetworkCommand(
   const isExternal =
     result.ip === EXTERNAL_HOST_IP || (result.failure === undefined && result.hops.at(-1)?.hop === 'external')
   if (isExternal && request.kubectl === undefined) recordShellSimulationGap(run, 'external-host', request.host)
+  const frame = process.frames.at(-1)
   if (deadline !== undefined && run.now >= deadline.at) expireDeadline(run, process)
+  else if (frame?.is === 'expanding' && frame.connections !== undefined)
+    process.frames = process.frames.with(-1, { ...frame, connections: [...frame.connections, result] })
   else invokeCommand({ run, process, argv, results: [...results, result] })
 }
 

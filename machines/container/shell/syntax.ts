@@ -43,7 +43,7 @@ export type ShellParameterOperation =
 export interface ShellRedirect {
   readonly descriptor: number
   /** `overwrite` is `>|`, which ignores `set -C`. The word of `text` is the input itself, as in a here-document. */
-  readonly mode: 'read' | 'write' | 'overwrite' | 'append' | 'copy' | 'text'
+  readonly mode: 'read' | 'read-write' | 'write' | 'overwrite' | 'append' | 'copy' | 'text'
   readonly word: ShellWord
 }
 export interface ShellAssignment {

@@ -12,6 +12,7 @@ export function toProcessSettings(config: ContainerConfig, image: ImageProfile):
     supplementalGroups,
     sharesProcesses,
     cpuCount,
+    terminationMessagePath: config.terminationMessagePath,
     workload: origin?.object,
     ...(origin?.runsToCompletion && { runsToCompletion: true }),
   }

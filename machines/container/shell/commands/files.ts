@@ -1,6 +1,5 @@
 /** Tools that create, copy and remove files. */
 
-import { isContentKnown } from '../../file-content.ts'
 import {
   createTextFile,
   DIRECTORY_ENTRY,
@@ -12,48 +11,19 @@ import {
 } from '../../files.ts'
 import { forgetDatabases } from '../../stored-passwords.ts'
 import { checkShellLimit } from '../limits.ts'
-import {
-  applyVolumeMarks,
-  isSinkFull,
-  lacksSpace,
-  NO_SPACE,
-  recordShellSimulationGap,
-  setContainerFile,
-} from '../process.ts'
+import { applyVolumeMarks, lacksSpace, NO_SPACE, recordShellSimulationGap, setContainerFile } from '../process.ts'
 import { assumeFileExists, assumeWritePermission, findCreationError, recordUnknownWrites } from '../unknown-files.ts'
 import { checkMode } from './chmod.ts'
+import { assumeBusyBox, failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
+import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
 import {
-  assumeBusyBox,
-  failShellCommand,
-  resolveCommandPath,
-  type ShellCommandInvocation,
-  type ShellCommandOutcome,
-} from './command.ts'
-import {
-  booleanOption,
-  defineTool,
-  failArgument,
-  refuse,
-  stringOption,
-  type ToolInvocation,
-  type Tools,
-} from './tool.ts'
-import {
-  describeOpenFailure,
   findFile,
   findFileToRead,
   findWriteError,
-  forEachInput,
-  getByteSize,
   isEndlessDevice,
   joinPath,
   openOutput,
-  parseCount,
   printLines,
-  sliceBytes,
-  sliceFile,
-  writeFileToSink,
-  writeStderr,
 } from './tool-io.ts'
 
 /** Does the work for every name, and returns the highest exit code. */
@@ -311,52 +281,4 @@ const mv = defineTool({
     }),
 })
 
-function runDd(invocation: ToolInvocation): ShellCommandOutcome {
-  const settings = new Map<string, string>()
-  for (const operand of invocation.operands) {
-    if (!/^(?:[io]f|[ioc]?bs|count|skip|[io]?seek|status|conv|[io]flag)=/.test(operand))
-      failArgument(invocation, `unrecognized operand '${operand}'`)
-    if (!/^(?:if|of|bs|count)=|^(?:status=none|conv=fsync|oflag=direct)$/.test(operand)) refuse(invocation, operand)
-    settings.set(operand.slice(0, operand.indexOf('=')), operand.slice(operand.indexOf('=') + 1))
-  }
-  const source = settings.get('if') ?? '-'
-  const target = settings.get('of') ?? '/dev/stdout'
-  if (source === target) refuse(invocation, 'from a file to itself')
-  const count = settings.get('count')
-  const blockSize =
-    parseCount(invocation, settings.get('bs') ?? '512') || failArgument(invocation, "invalid number '0'")
-  let input: FileEntry = { kind: 'file', content: '', size: Infinity }
-  if (!isEndlessDevice(source)) {
-    if (source.startsWith('/dev/') && source !== '/dev/null') refuse(invocation, `from ${source}`)
-    const read = (file: FileEntry) => {
-      input = file
-    }
-    if (forEachInput(invocation, [source], read, describeOpenFailure) > 0) return 1
-  }
-  const size = Math.min(getByteSize(input), count === undefined ? Infinity : parseCount(invocation, count) * blockSize)
-  const sink = openOutput(invocation, target)
-  if (typeof sink === 'string') return failShellCommand(invocation, `can't open '${target}': ${sink}`)
-  if (size > 0 && isSinkFull(invocation.run, sink)) {
-    failShellCommand(invocation, `error writing '${settings.get('of') ?? 'standard output'}': ${NO_SPACE}`)
-    const firstRecord = size < blockSize ? '0+1' : '1+0'
-    if (!settings.has('status')) writeStderr(invocation, `${firstRecord} records in\n0+0 records out\n`)
-    return 1
-  }
-  if (size === Infinity) return sink.to === 'nothing' ? { on: 'forever' } : refuse(invocation, 'without an end')
-  const output: FileEntry = isContentKnown(input)
-    ? sliceFile(invocation, input, 0, size)
-    : { kind: 'file', content: sliceBytes(invocation, input.content, 0, size), size }
-  writeFileToSink(invocation, output, sink)
-  const records = `${Math.floor(size / blockSize)}+${Math.sign(size % blockSize)} records`
-  if (!settings.has('status')) writeStderr(invocation, `${records} in\n${records} out\n`)
-  return 0
-}
-
-const dd = defineTool({
-  options: {},
-  syntax: 'The operands `if`, `of`, `bs`, `count`, `status=none`, `conv=fsync`, `oflag=direct`',
-  stopsEarly: ({ operands }) => operands.some((word) => word.startsWith('count=')),
-  run: runDd,
-})
-
-export const fileTools: Tools = { cp, dd, mkdir, mv, rm, rmdir, touch }
+export const fileTools: Tools = { cp, mkdir, mv, rm, rmdir, touch }

@@ -3,6 +3,7 @@ import { awkTool } from './awk.ts'
 import { chmodTool } from './chmod.ts'
 import { curlTool } from './curl.ts'
 import { dateTool } from './date.ts'
+import { ddTool } from './dd.ts'
 import { dnsTools } from './dns-clients.ts'
 import { fileTools } from './files.ts'
 import { generatorTools } from './generators.ts'
@@ -38,6 +39,7 @@ export const SHELL_TOOLS: Tools = {
   chmod: chmodTool,
   curl: curlTool,
   date: dateTool,
+  dd: ddTool,
   nc: ncTool,
   sed: sedTool,
   sort: sortTool,

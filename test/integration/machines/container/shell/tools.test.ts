@@ -41,6 +41,10 @@ describe.each(Object.entries(SUITES))('%s', (name, options) => testAgainstBusyBo
 describe.each(['dash', 'bash'] as const)('%s in Debian', (shell) =>
   testAgainstBusyBox(readScripts('debian'), { setup, shell, image: 'debian' }),
 )
+describe('/dev/tcp in ash', () => testAgainstBusyBox(readScripts('sockets'), network))
+describe.each(['dash', 'bash'] as const)('/dev/tcp in %s', (shell) =>
+  testAgainstBusyBox(readScripts('sockets'), { ...network, shell }),
+)
 describe("in an unknown image, a script has the result of GNU's tools or raises an assumption", () => {
   // CI compares every script with BusyBox above, and repeats a tenth of them here.
   const readSample = (name: string) => takeTurns(readScripts(name), 0, 10)

@@ -1,9 +1,10 @@
 /** What a comparison in a temporary folder cannot show: mounts, images and assumptions. */
 import { expect, test } from 'vitest'
 import { createTextFile, emptyFileSystem } from '#machines/container/files'
-import { runShellUntil, startShell } from '#machines/container/shell/shell'
+import { type MainProcessOptions, runShellUntil, startShell } from '#machines/container/shell/shell'
+import { runInSimulatedShell } from '#test/support/busybox'
 
-function run(script: string, image = 'busybox') {
+function run(script: string, image = 'busybox', options: Partial<MainProcessOptions> = {}) {
   const volume = { subPath: '', readOnly: false, files: emptyFileSystem.files.set('/a', createTextFile('a\n')) }
   const mounts = [
     { ...volume, volume: 'data', path: '/data' },
@@ -17,6 +18,7 @@ function run(script: string, image = 'busybox') {
     variables: {},
     directory: '/',
     now: 0,
+    ...options,
   })
   const [{ exitCode }, rest] = runShellUntil(started, 5_000)
   const features = [...first.assumptions, ...rest.assumptions].map(({ feature }) => feature)
@@ -55,6 +57,9 @@ test.each([
   ['cp -r /config/* /data', 'busybox', ['tool-variant']],
   ['cp -rL /config/* /data; cp -r /config /data', 'busybox', []],
   ['timeout 2 sleep 1', 'debian', []],
+  ['echo > /dev/tcp/db/5432', 'example.com/app', ['network-client']],
+  ['bash -c "echo > /dev/udp/db/53"', 'debian', ['network-client']],
+  ['bash -c "echo > /dev/tcp/db/postgresql"', 'debian', ['network-client']],
 ])('`%s` in %s assumes %j', (script, image, features) => {
   expect(run(script, image).features).toEqual(features)
 })
@@ -103,4 +108,36 @@ test.each([
 
 test('a URL is refused without its password', () => {
   expect(run('wget ftp://me:walrus@web').log).toBe("sh: not simulated: wget with the URL 'web'\n")
+})
+
+// The real programs of BusyBox and GNU have these peaks of resident memory, to within 2 MiB.
+test.each([
+  ['if=/dev/zero bs=47M count=9', 0],
+  ['if=/dev/zero bs=48M count=1', 137],
+  ['if=/dev/urandom bs=1G', 137],
+  ['if=/dev/zero bs=1G count=0', 0],
+  ['if=/data/a bs=1G', 0],
+  ['if=/tmp/large bs=1G', 137],
+  ['if=/dev/zero ibs=60M count=1', 137],
+  ['if=/dev/zero obs=60M count=1', 0],
+  ['if=/dev/zero ibs=20M obs=30M count=1', 0],
+  ['if=/dev/zero ibs=20M obs=30M count=2', 137],
+])('under a limit of 48Mi, `dd %s` exits with %d', (operands, exitCode) => {
+  const script = `dd if=/dev/zero of=/tmp/large bs=1M count=60; dd of=/dev/null ${operands}`
+  expect(run(script, 'busybox', { settings: { memoryLimitBytes: 48 * 2 ** 20 } })).toMatchObject({
+    exitCode,
+    features: [],
+  })
+})
+
+test.each([
+  ['echo >&3', []],
+  ['echo PING >&3', ['the data that is written to /dev/tcp']],
+  ['read line <&3', ['the data that is read from /dev/tcp']],
+  ['cat <&3 | grep -q OK', ['the data that is read from /dev/tcp']],
+])('on a connection of Bash, `%s` assumes %j', (command, details) => {
+  const respond = () => ({ ip: '10.0.0.1', records: [], hops: [], durationMs: 0 })
+  const environment = { directory: '/tmp', variables: {} }
+  const { gaps } = runInSimulatedShell(`exec 3<> /dev/tcp/db/1; ${command}`, environment, { shell: 'bash', respond })
+  expect(gaps).toEqual(details.map((detail) => ({ feature: 'network-client', detail })))
 })
