@@ -85,14 +85,14 @@ function listRouteGuesses(manifests: readonly LocatedManifest[], settled: Cluste
     const getsDefault = defaultClass !== undefined && getClassName(written) === undefined
     const route = getsDefault ? { ...written, spec: { ...written.spec, ingressClassName: defaultClass } } : written
     const controller = recognizeIngressController(list, route)
-    const isShown = controller.id === 'ingress-nginx' ? isKnownIngressNginx(list, route) : controller.id !== 'unknown'
+    const isShown = controller.isBuiltIn ? isKnownIngressNginx(list, route) : !controller.isUnknown
     const isCloudDefault = !isShown && settled.cloud === 'gcp' && getClassName(route) === undefined
     return { route, controller: isCloudDefault ? ROUTE_CONTROLLERS.gke : controller, isShown }
   })
   const httpRoutes = (list(HTTP_ROUTES) as readonly HttpRoute[]).flatMap((route) =>
     resolveParents(list, route).map(({ gateway }): RouteGuess => {
       const controller = recognizeGatewayController(list, gateway)
-      return { route, controller, isShown: controller.id !== 'unknown' }
+      return { route, controller, isShown: !controller.isUnknown }
     }),
   )
   return [...ingresses, ...httpRoutes]
@@ -111,7 +111,7 @@ function guessRouteController(manifests: readonly LocatedManifest[], settled: Cl
   const named = written.controller && ROUTE_CONTROLLERS[written.controller]
   const routes = listRouteGuesses(manifests, settled).map((each): RouteGuess => {
     if (named) return { ...each, controller: named, isShown: true }
-    return each.controller.id === 'unknown' ? { ...each, controller: ROUTE_CONTROLLERS.traefik } : each
+    return each.controller.isUnknown ? { ...each, controller: ROUTE_CONTROLLERS.traefik } : each
   })
   const groupByController = (listed: readonly RouteGuess[]) => groupBy(listed, ({ controller }) => controller.id)
   const unshown = groupByController(routes.filter(({ isShown }) => !isShown))

@@ -24,10 +24,6 @@ export const LOAD_BALANCER_NETWORK = { ip: '172.31.0.2', pod: 'application-load-
 export const isLoadBalancer = ({ self }: { readonly self: Address }): boolean =>
   self === APPLICATION_LOAD_BALANCER_ADDRESS
 
-/** Google's front ends connect from 35.191.0.0/16, whereas other clouds' load balancers are in the cluster's network. */
-export const getSourceIp = (network: { readonly ip: string }, { id }: RouteController): string =>
-  id === 'gke' ? '35.191.0.1' : network.ip
-
 /** Whether the proxy is a pod, and the route belongs to the load balancer. */
 export const leavesToLoadBalancer = (proxy: { readonly self: Address }, controller: RouteController): boolean =>
   controller.isCloudLoadBalancer && !isLoadBalancer(proxy)

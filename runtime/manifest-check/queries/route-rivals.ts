@@ -27,8 +27,7 @@ function mayBeSeparate({ reader }: ClusterView, a: ApiObject, b: ApiObject): boo
   const rules = listIngressRoutes(buildRoutingCaches(createLister(reader), [...ROUTING_RESOURCES, 'services']))
   const [ofA, ofB] = [a, b].map((route) => rules.find(({ routeId }) => routeId === getId(route)))
   if (ofA?.loadBalancer !== ofB?.loadBalancer) return true
-  // ingress-nginx has one location for a host and a path, which only a canary may share.
-  if (ofA?.controller.id === 'ingress-nginx') return isCanary(a) || isCanary(b)
+  if (ofA?.controller.ingressRules.hasCanaries) return isCanary(a) || isCanary(b)
   return [a, b].some(hasUnmodelledAnnotation) || listTlsAnnotations(a).join() !== listTlsAnnotations(b).join()
 }
 

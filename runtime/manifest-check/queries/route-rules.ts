@@ -74,7 +74,7 @@ function listIngressPaths({ path = '/', pathType }: Pick<networking.HTTPIngressP
 function listIngressRules(list: ListObjects, ingress: Ingress): RouteRule[] {
   const { rules = [], tls = [], defaultBackend } = ingress.spec ?? {}
   const { namespace } = ingress.metadata
-  const isHttpsOnly = findClosingAnnotation(ingress, recognizeIngressController(list, ingress).id, 'HTTP') !== undefined
+  const isHttpsOnly = findClosingAnnotation(ingress, recognizeIngressController(list, ingress), 'HTTP') !== undefined
   const toRequests = (host: string, paths: readonly string[]): OutsideRequest[] => {
     const hasCertificate = tls.some(({ hosts }) => hosts?.includes(host) ?? true)
     const origin = `${isHttpsOnly || hasCertificate ? 'https' : 'http'}://${toExampleHost(host)}`

@@ -14,7 +14,7 @@ const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 /** GKE reads the class only from the deprecated annotation, so following the API server's advice would break the route. */
 function omitRequiredAnnotation(object: ApiObject): ApiObject {
   const { [CLASS_ANNOTATION]: className, ...annotations } = object.metadata.annotations ?? {}
-  return findController([className])?.id === 'gke'
+  return findController([className])?.ingressRules.needsClassAnnotation
     ? { ...object, metadata: { ...object.metadata, annotations } }
     : object
 }

@@ -59,8 +59,8 @@ export function blameController(
   const { id, name, addAfterMs, removeAfterMs, hasReadinessGate, readinessGateLabels } = controller
   // A server that waits for a dependency is no matter of its proxy.
   if (cause.dependency !== undefined) return cause
-  // ingress-nginx forgives most, so only its delays can be to blame.
-  if (id === 'ingress-nginx' && target.targetState === 'in-use') return cause
+  // The built-in controller forgives most, so only its delays can be to blame.
+  if (controller.isBuiltIn && target.targetState === 'in-use') return cause
   const traits: Record<RouteFailure['targetState'], string> = {
     adding: describeAddDelay(controller),
     'in-use': describeTries(controller),
@@ -70,10 +70,9 @@ export function blameController(
     responseTimeoutMs === undefined
       ? traits[target.targetState]
       : `by default waits only ${formatDuration(responseTimeoutMs)} for a response`
-  const blame =
-    id === 'unknown'
-      ? `the simulator does not know the route's controller, and assumed one that ${trait}; name yours with an option such as ingress: { controller: 'ingress-nginx' }`
-      : `the simulator took the route's controller for ${name}, which ${trait}`
+  const blame = controller.isUnknown
+    ? `the simulator does not know the route's controller, and assumed one that ${trait}; name yours with an option such as ingress: { controller: 'ingress-nginx' }`
+    : `the simulator took the route's controller for ${name}, which ${trait}`
   const ignored = controller.ignoredRuleFields ? `, and ${describeIgnoredFields(controller)}` : ''
   const gate = hasReadinessGate ? { hasReadinessGate } : readinessGateLabels && { readinessGateLabels }
   return {

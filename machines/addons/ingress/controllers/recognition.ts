@@ -1,5 +1,5 @@
 /**
- * Decides which row of the table in `controllers.ts` applies to an Ingress or an HTTPRoute. The controller of the
+ * Decides which controller's row applies to an Ingress or an HTTPRoute. The controller of the
  * route's class counts first, then the name of the class, and then the annotations. The option `ingress` overrides all.
  */
 import type { ApiObject, networking } from '#protocol/objects'
@@ -52,7 +52,7 @@ export const recognizeGatewayController = (list: ListObjects, key: string): Rout
 
 /** Whether an Ingress is known to be for the ingress-nginx that the simulator installs, so that nothing is assumed. */
 export function isKnownIngressNginx(list: ListObjects, ingress: Ingress): boolean {
-  if (recognizeIngressController(list, ingress).id !== 'ingress-nginx') return false
+  if (!recognizeIngressController(list, ingress).isBuiltIn) return false
   const className = getClassName(ingress)
   if (className === 'nginx' || readRouteSettings(list).controller !== undefined) return true
   if (className === undefined) return findController(listAnnotationKeys(ingress)) !== undefined
@@ -77,5 +77,5 @@ function findGatewayRow(list: ListObjects, key: string, { gatewayClasses }: Rout
   const listed = gatewayClasses?.find(({ name }) => name === className)?.controller
   const named = findController([declared ?? listed, className, ...listAnnotationKeys(gateway)])
   // ingress-nginx has no Gateway API, so a class `nginx` belongs to NGINX Gateway Fabric.
-  return named === undefined || named.id === 'ingress-nginx' ? ROUTE_CONTROLLERS.unknown : named
+  return named === undefined || named.isBuiltIn ? ROUTE_CONTROLLERS.unknown : named
 }

@@ -25,6 +25,8 @@ export interface RouteController {
   readonly addAfterMs: number
   /** Whether the pods have a readiness gate, which makes a rollout wait until the controller uses a new pod. */
   readonly hasReadinessGate?: true
+  /** The condition of that gate, if all Services share one. */
+  readonly sharedGateType?: string
   /** Each of these labels, set to `enabled` on a namespace, gives its pods that gate. */
   readonly readinessGateLabels?: readonly string[]
   /** The type of an ALB's targets without an annotation, if it does not depend on the Service. */
@@ -62,6 +64,15 @@ export interface RouteController {
   readonly resetStatus?: 503
   /** Whether the proxy is a load balancer of the cloud, and so runs on no node. */
   readonly isCloudLoadBalancer: boolean
+  /** The address from which the load balancer connects, if it is outside the cluster's network. */
+  readonly sourceIp?: string
+  /** Set if all registered targets get requests while none is healthy. */
+  readonly failsOpen?: true
+  /** Set if each pod's health check follows that pod's own probes. */
+  readonly checksEachPod?: true
+  /** Set for the controller that the option `ingress` installs. It forgives most, and has no Gateway API. */
+  readonly isBuiltIn?: true
+  readonly isUnknown?: true
 }
 
 export interface StatusRetries {
@@ -90,5 +101,42 @@ export interface RouteSettings extends Partial<Pick<RouteController, 'addAfterMs
   readonly gatewayClasses?: readonly { readonly name: string; readonly controller?: string }[]
 }
 export const ROUTE_SETTINGS_ANNOTATION = 'orrery.dev/route-settings'
+
+/** What the Ingress API specifies. Where it leaves a choice, the more forgiving one. */
+export const INGRESS_API: IngressRules = {
+  paths: { Exact: 'exact', Prefix: 'elements', ImplementationSpecific: 'guess' },
+  order: 'longest-path',
+  triesOtherHosts: true,
+  deeperHosts: 'pass',
+  defaultBackend: 'own-hosts',
+  acceptsTargetPort: 'assumed',
+  missingService: 'fails',
+  missingPort: 'fails',
+  externalName: 'served',
+  unroutedStatus: 404,
+}
+export const SKIPS_BROKEN_BACKENDS = {
+  acceptsTargetPort: false,
+  missingService: 'skipped',
+  missingPort: 'skipped',
+  externalName: 'skipped',
+} as const
+
+/** Of the proxies that run in a cluster, Traefik forgives least, so an unknown one has its delays and timeouts. */
+export const PROXY: RouteController = {
+  id: 'unknown',
+  name: 'an unknown controller',
+  ingressRules: INGRESS_API,
+  httpRouteRules: {},
+  addAfterMs: 0,
+  removeAfterMs: 2_000,
+  evidence: 'assumed',
+  tries: 1,
+  resends: false,
+  connectTimeoutMs: 30_000,
+  responseTimeoutMs: undefined,
+  webSocketTimeoutMs: undefined,
+  isCloudLoadBalancer: false,
+}
 
 export const hasDelay = ({ addAfterMs, removeAfterMs }: RouteController): boolean => addAfterMs + removeAfterMs > 0

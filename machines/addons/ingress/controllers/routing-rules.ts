@@ -1,6 +1,6 @@
 /**
- * The ways in which controllers differ when they choose the rule and the backend of a request. Each row of the table in
- * `controllers.ts` has its own values.
+ * The ways in which controllers differ when they choose the rule and the backend of a request. Each controller's row has
+ * its own values.
  */
 
 /**
@@ -56,6 +56,8 @@ export interface IngressRules {
   readonly invalidPaths?: Readonly<Partial<Record<PathType, string>>>
   /** Set if paths ignore case, a final `*` of the types `Exact` and `Prefix` is dropped, and `/` is the default. */
   readonly hasAzurePaths?: true
+  /** Continues the advice for a path that does not match. */
+  readonly otherPathFixes?: string
   readonly order: RuleOrder
   /** Whether a request that matches no rule of its own host goes on to the rules for a wildcard and for every host. */
   readonly triesOtherHosts: boolean
@@ -81,6 +83,10 @@ export interface IngressRules {
   readonly externalNameSetting?: string
   /** Set if each Ingress, or each group of them, gets a load balancer of its own. */
   readonly separates?: 'ingresses' | 'groups'
+  /** Set if the class counts only in the deprecated annotation. */
+  readonly needsClassAnnotation?: true
+  /** Set if a host and a path have one backend, which only a canary may share. */
+  readonly hasCanaries?: true
   /** The status of a request that no rule takes. */
   readonly unroutedStatus: 404 | 502 | 503
 }
@@ -97,4 +103,6 @@ export interface HttpRouteRules {
   readonly isolatesListeners?: true
   /** Set if a regular expression may match any part of a value, and not only the whole. */
   readonly searchesRegexes?: true
+  /** Set if a listener's port only names an entry point, such as 8000, which the controller's Service exposes as 80. */
+  readonly hasEntryPoints?: true
 }

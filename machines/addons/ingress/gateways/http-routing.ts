@@ -1,10 +1,11 @@
 /** Matches requests to the rules of HTTPRoutes. All Gateways share the address of the one proxy. */
+
 import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCaches } from '#protocol/cache'
 import { objectKey, type Service } from '#protocol/objects'
-import { type Backend, describeMissingPort, resolveEndpoints, type Upstream } from '../backends.ts'
-import { applyAlbSettings } from '../controllers/alb.ts'
+import { type Backend, describeMissingPort, findBackendService, resolveEndpoints, type Upstream } from '../backends.ts'
+import { adaptBackend } from '../controllers/index.ts'
 import { describeController, describeRuleFields } from '../controllers/messages.ts'
 import { recognizeGatewayController } from '../controllers/recognition.ts'
 import { applyHttpRouteRetries } from '../controllers/retries.ts'
@@ -123,10 +124,11 @@ function toBackend(
     service: `Service/${namespace}/${name}`,
     upstream: resolveUpstream(caches, route, reference, controller),
     controller,
-    weight,
   }
-  if (backend.upstream.kind === 'error' && backend.upstream.routeRule) return backend
-  return applyAlbSettings(caches, route, backend, (each) => each.port === port)
+  if (backend.upstream.kind === 'error' && backend.upstream.routeRule) return { ...backend, weight }
+  const service = findBackendService(caches, backend)
+  const servicePort = service?.spec.ports?.find((each) => each.port === port)
+  return { ...adaptBackend(caches, backend, { kind: 'HTTPRoute', route, service, port: servicePort }), weight }
 }
 
 function listParents(caches: InformerCaches, route: HttpRoute): ResolvedParent[] {
@@ -232,8 +234,7 @@ function listListenerDoubts(
   const assume = (detail: string) => doubts.push({ ...origin, feature: 'ingress-class', detail })
   const { name, port, protocol } = listener
   if (protocol !== request.protocol) doubts.push({ ...origin, feature: 'tls-termination' })
-  // The port of a listener of Traefik only names an entry point.
-  else if (port !== request.port && controller.id !== 'traefik')
+  else if (port !== request.port && !controller.httpRouteRules.hasEntryPoints)
     assume(`the platform is assumed to forward port ${request.port} to the listener ${name} on port ${port}`)
   const rival = findMoreSpecificListener(listener, selected)
   if (rival !== undefined)

@@ -4,30 +4,18 @@
  *
  * For example, GKE asks for `/` if a pod has no readiness probe. If all pods answer 404, every request gets 502.
  */
+
 import type { InformerCaches } from '#protocol/cache'
 import type { Endpoint } from '#protocol/network'
 import type { ApiObject, core } from '#protocol/objects'
 import { type Backend, findBackendService, listSelectedPods } from '../backends.ts'
-import type { RouteController } from '../controllers/route-controller.ts'
+import { getHooks } from '../controllers/index.ts'
 import { HTTP_ROUTES } from '../gateways/gateway-api.ts'
-import type { IngressRoute } from '../ingresses/ingress-route.ts'
+import { isIngressRoute } from '../ingresses/ingress-route.ts'
 import { getCreationTime } from '../ingresses/order.ts'
 import { INGRESSES } from '../ingresses/routing.ts'
 import { findTargetPod } from '../targets/readiness-gates.ts'
-import { resolveAlbGatewayCheck, resolveAlbIngressCheck } from './aws.ts'
-import { resolveApplicationGatewayCheck } from './azure.ts'
-import { resolveGkeGatewayCheck, resolveGkeIngressCheck } from './google.ts'
-import { type CheckedBackend, type HealthCheck, NO_CHECK, type ResolvedHealthCheck } from './settings.ts'
-
-type Resolver = (checked: CheckedBackend) => ResolvedHealthCheck
-
-const RESOLVERS: Partial<Record<RouteController['id'], { ingress: Resolver; httpRoute: Resolver }>> = {
-  alb: { ingress: resolveAlbIngressCheck, httpRoute: resolveAlbGatewayCheck },
-  gke: { ingress: resolveGkeIngressCheck, httpRoute: resolveGkeGatewayCheck },
-  'application-gateway': { ingress: resolveApplicationGatewayCheck, httpRoute: resolveApplicationGatewayCheck },
-}
-
-const isIngressRoute = (backend: Backend): backend is IngressRoute => 'ingress' in backend
+import { type HealthCheck, NO_CHECK, type ResolvedHealthCheck } from './settings.ts'
 
 /** @param containers Those of the pod from whose probes the vendor may take the check. */
 function resolveHealthCheck(
@@ -35,13 +23,13 @@ function resolveHealthCheck(
   backend: Backend,
   containers: readonly core.Container[],
 ): ResolvedHealthCheck {
-  const resolvers = RESOLVERS[backend.controller.id]
+  const { resolveIngressCheck, resolveHttpRouteCheck } = getHooks(backend.controller)
+  const [resource, resolve] = isIngressRoute(backend)
+    ? [INGRESSES, resolveIngressCheck]
+    : [HTTP_ROUTES, resolveHttpRouteCheck]
   const port = backend.upstream.kind === 'external-name' ? undefined : backend.upstream.servicePort
   const service = findBackendService(caches, backend)
-  if (resolvers === undefined || port === undefined || service === undefined) return NO_CHECK
-  const [resource, resolve] = isIngressRoute(backend)
-    ? [INGRESSES, resolvers.ingress]
-    : [HTTP_ROUTES, resolvers.httpRoute]
+  if (resolve === undefined || port === undefined || service === undefined) return NO_CHECK
   const route = caches[resource]?.objects.get(backend.routeId.replace(/^\w+\//, '')) as ApiObject
   return resolve({ caches, backend, route, service, port, containers })
 }
@@ -69,8 +57,7 @@ export function getTargetCheck(
   { check }: BackendChecks,
   { target }: Endpoint,
 ): HealthCheck | undefined {
-  if (check === undefined || backend.controller.id !== 'application-gateway') return check
-  // Application Gateway follows the probes of an arbitrary pod of the Service, so each pod is held to its own.
+  if (check === undefined || !backend.controller.checksEachPod) return check
   const pod = findTargetPod(caches, target)
   return (pod && resolveHealthCheck(caches, backend, pod.spec.containers).check) ?? check
 }

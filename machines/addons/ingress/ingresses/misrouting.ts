@@ -2,9 +2,11 @@
  * Says which rule of a controller has kept a request from the backend that its Ingress seems to name. It compares the
  * controller's choice with a plain reading of the Ingresses, in which every pattern works and the longest path wins.
  */
+
 import type { InformerCaches } from '#protocol/cache'
 import { objectKey } from '#protocol/objects'
 import type { RouteRuleFailure } from '#protocol/packet'
+import { getHooks } from '../controllers/index.ts'
 import type { PathSyntax, PathType, RuleOrder } from '../controllers/routing-rules.ts'
 import { hasPathPrefix } from '../request.ts'
 import type { IngressRoute, Refusal } from './ingress-route.ts'
@@ -65,22 +67,18 @@ function isMeantFor(route: IngressRoute, requested: string): boolean {
   return hasPathPrefix(requested, path) || matchesPath(matcher, requested)
 }
 
-const TRAEFIK_PATH_MATCHER = 'traefik.ingress.kubernetes.io/router.pathmatcher'
-
 function explainUnmatchedPath(route: IngressRoute): Explanation {
-  const { path, pathType, controller, ingress } = route
-  const pathMatcher = ingress.metadata.annotations?.[TRAEFIK_PATH_MATCHER]
-  // Traefik applies the annotation only to this type of path.
-  if (controller.id === 'traefik' && pathType === 'ImplementationSpecific' && pathMatcher === 'PathRegexp')
+  const { path, pathType, controller } = route
+  const setting = getHooks(controller).findIgnoredPathSetting?.(route)
+  if (setting !== undefined)
     return {
       rule: 'path',
-      reason: `its path is ${formatPath(route)}, and the simulator ignores ${TRAEFIK_PATH_MATCHER}: ${pathMatcher}, so a real Traefik may serve the request`,
+      reason: `its path is ${formatPath(route)}, and the simulator ignores ${setting}, so a real ${controller.name} may serve the request`,
       fix: `test this path on a real cluster, or ${suggestPrefix(path)}`,
     }
   const syntax = controller.ingressRules.paths[pathType as PathType] ?? 'exact'
   const reason = `its path is ${formatPath(route)}, which ${controller.name} ${SYNTAXES[syntax]}`
-  const otherFix = controller.id === 'ingress-nginx' ? ', add use-regex, or name another ingressClassName' : ''
-  return { rule: 'path', reason, fix: suggestPrefix(path) + otherFix }
+  return { rule: 'path', reason, fix: suggestPrefix(path) + (controller.ingressRules.otherPathFixes ?? '') }
 }
 
 function explainRival(meant: IngressRoute, chosen: IngressRoute, requested: string): Explanation {

@@ -2,33 +2,18 @@
  * Finds the rules of an Ingress that its controller does not serve, and says what to write instead. For example, Traefik
  * skips a rule whose backend names a Service's `targetPort`, and an ALB is not created at all.
  */
+
 import { formatObjectId } from '#api/assumptions/assumption'
-import { type networking, type Service } from '#protocol/objects'
-import { APPLICATION_LOAD_BALANCER_IP } from '#protocol/router'
 import { describeMissingPort } from '../backends.ts'
-import type { RouteController } from '../controllers/route-controller.ts'
+import { getHooks } from '../controllers/index.ts'
 import type { PathType } from '../controllers/routing-rules.ts'
-import type { Ingress, IngressRoute, IngressRule, Refusal } from './ingress-route.ts'
-import { ALB_GROUP_ORDER } from './order.ts'
+import { type Candidate, hasLoadBalancer, type IngressRoute, type Objection, type Refusal } from './ingress-route.ts'
 import { suggestPrefix } from './paths.ts'
-
-const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
-const ALB_TARGET_TYPE = 'alb.ingress.kubernetes.io/target-type'
-
-type Objection = Omit<Refusal, 'controller' | 'object'>
-
-interface Candidate extends IngressRule {
-  readonly controller: RouteController
-  /** Undefined if the backend is no Service. */
-  readonly backend: networking.IngressServiceBackend | undefined
-  readonly service: Service | undefined
-}
 
 export function findRefusal(candidate: Candidate): Refusal | undefined {
   const { ingress, controller } = candidate
   const objection =
-    checkClass(candidate) ??
-    checkAlbAnnotations(candidate) ??
+    getHooks(controller).checkIngress?.(candidate) ??
     checkDefaultBackend(candidate) ??
     checkHost(candidate) ??
     checkPath(candidate) ??
@@ -40,29 +25,10 @@ export function findRefusal(candidate: Candidate): Refusal | undefined {
   return { ...refusal, consequence: refusal.rule === 'path' ? 'skipped' : 'fails' }
 }
 
-const hasLoadBalancer = ({ status }: Ingress): boolean =>
-  status?.loadBalancer?.ingress?.[0]?.ip === APPLICATION_LOAD_BALANCER_IP
-
-/** `buildListenerDefaultActions` of the AWS Load Balancer Controller. */
-function refuseSecondDefault(route: IngressRoute, defaults: readonly IngressRoute[]): IngressRoute {
-  const { path, loadBalancer, ingress, controller, routeId, refusal } = route
-  if (path !== '' || controller.id !== 'alb' || refusal !== undefined || hasLoadBalancer(ingress)) return route
-  const other = defaults.find((each) => each.loadBalancer === loadBalancer && each.ingress !== ingress)
-  if (other === undefined) return route
-  const objection = {
-    rule: 'default-backend',
-    consequence: 'blocks-ingress',
-    reason: `${controller.name} has only one default, but ${other.routeId} of the same group has a defaultBackend too`,
-    fix: 'remove one of them',
-  } as const
-  return { ...route, refusal: { ...objection, controller: controller.id, object: routeId } }
-}
-
 /** Gives the refusal that blocks a load balancer to all the rules that would be on it. */
-export function spreadBlockingRefusals(listed: readonly IngressRoute[]): IngressRoute[] {
-  const defaults = listed.filter(({ path }) => path === '')
-  const routes = listed.map((route) => refuseSecondDefault(route, defaults))
+export function spreadBlockingRefusals(routes: readonly IngressRoute[]): readonly IngressRoute[] {
   const blocking = routes.filter(({ refusal }) => refusal?.consequence === 'blocks-ingress')
+  if (blocking.length === 0) return routes
   return routes.map((route) => {
     if (blocking.includes(route) || hasLoadBalancer(route.ingress)) return route
     const sharesFate = ({ ingress, loadBalancer }: IngressRoute) =>
@@ -70,39 +36,6 @@ export function spreadBlockingRefusals(listed: readonly IngressRoute[]): Ingress
     const refusal = blocking.find(sharesFate)?.refusal
     return refusal ? { ...route, refusal, upstream: { kind: 'error', status: 503, reason: refusal.reason } } : route
   })
-}
-
-/** `IsGCEIngress` of ingress-gce. */
-function checkClass({ ingress: { spec, metadata }, controller }: Candidate): Objection | undefined {
-  const className = spec?.ingressClassName ?? ''
-  const hasAnnotation = metadata.annotations?.[CLASS_ANNOTATION] !== undefined
-  if (controller.id !== 'gke' || !className.startsWith('gce') || hasAnnotation) return undefined
-  return {
-    rule: 'class',
-    consequence: 'blocks-ingress',
-    reason: `GKE ignores an Ingress that names its class only in ingressClassName`,
-    fix: `add the annotation ${CLASS_ANNOTATION}: ${className}`,
-  }
-}
-
-function checkAlbAnnotations({ ingress, service, controller }: Candidate): Objection | undefined {
-  if (controller.id !== 'alb') return undefined
-  const order = ingress.metadata.annotations?.[ALB_GROUP_ORDER] ?? '0'
-  if (!/^[+-]?\d+$/.test(order) || Math.abs(Number(order)) > 1_000)
-    return {
-      rule: 'order',
-      consequence: 'blocks-ingress',
-      reason: `${controller.name} refuses the group.order "${order}"`,
-      fix: `set ${ALB_GROUP_ORDER} to an integer from -1000 to 1000`,
-    }
-  const type = service?.metadata.annotations?.[ALB_TARGET_TYPE] ?? ingress.metadata.annotations?.[ALB_TARGET_TYPE]
-  if (type === undefined || type === 'ip' || type === 'instance') return undefined
-  return {
-    rule: 'target-type',
-    consequence: 'blocks-ingress',
-    reason: `${controller.name} does not know the target type "${type}"`,
-    fix: `set ${ALB_TARGET_TYPE} to ip or instance, in lower case`,
-  }
 }
 
 function checkDefaultBackend({ ingress, host, path, controller }: Candidate): Objection | undefined {

@@ -1,14 +1,14 @@
 /**
  * Matches requests to the rules of Ingresses, as each rule's controller does. `listIngressRoutes` reads the rules with
- * the controller's row in `controllers.ts`, `listRoutesOfHost` puts them in its order, and the first match wins.
+ * the controller's row and hooks, `listRoutesOfHost` puts them in its order, and the first match wins.
  */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, type core, type networking, objectKey, type Service } from '#protocol/objects'
 import { type Backend, describeMissingPort, resolveEndpoints, type Upstream } from '../backends.ts'
-import { applyAlbSettings } from '../controllers/alb.ts'
-import { applyGkeSettings } from '../controllers/gke.ts'
+import { adaptBackend, adaptIngressRoutes } from '../controllers/index.ts'
 import { describeController } from '../controllers/messages.ts'
 import { INGRESS_CLASSES, isKnownIngressNginx, recognizeIngressController } from '../controllers/recognition.ts'
 import { applyIngressRetries } from '../controllers/retries.ts'
@@ -18,7 +18,7 @@ import { applyRewriteTarget, isSupportedRewriteTarget } from '../proxy/rewrites.
 import { listObjectsOfKind } from '../unmodelled/custom-kinds.ts'
 import { getClassName, type Ingress, type IngressRoute, type IngressRule, isActive } from './ingress-route.ts'
 import { sortRoutes } from './order.ts'
-import { enforcesRegex, findRewriteTarget, matchesPath, type PathMatcher, readPath, toNginxPattern } from './paths.ts'
+import { matchesPath, type PathMatcher, readPath, toNginxPattern } from './paths.ts'
 import { findRefusal, spreadBlockingRefusals } from './refusals.ts'
 
 export { INGRESS_CLASSES } from '../controllers/recognition.ts'
@@ -104,8 +104,12 @@ function toBackend(
     const upstream = { kind: 'error', status: 503, reason: `${refusal.reason}; ${refusal.fix}`, routeRule } as const
     return { ...resolved, upstream, refusal }
   }
-  const isBackendPort = (port: core.ServicePort) => port === findServicePort(service, backend)
-  return applyGkeSettings(caches, applyAlbSettings(caches, ingress, resolved, isBackendPort), isBackendPort)
+  return adaptBackend(caches, resolved, {
+    kind: 'Ingress',
+    route: ingress,
+    service,
+    port: findServicePort(service, backend),
+  })
 }
 
 /** The group in the parameters of an Ingress's class wins over that of its annotation. */
@@ -166,22 +170,6 @@ function toRoutes(caches: InformerCaches, ingress: Ingress): IngressRoute[] {
   return [...routes, ...defaults]
 }
 
-/** All Ingresses of ingress-nginx's class share one server for a host, so the annotations of one affect the others. */
-function applyRegexAnnotations(routes: readonly IngressRoute[]): IngressRoute[] {
-  const toServer = ({ ingress, host, controller }: IngressRoute) =>
-    `${getClassName(ingress) ?? (controller.id === 'ingress-nginx' ? 'nginx' : '')} ${host}`
-  const enforcing = routes.filter(
-    ({ ingress, path, controller }) => controller.id === 'ingress-nginx' && path !== '' && enforcesRegex(ingress, path),
-  )
-  const servers = new Set(enforcing.map(toServer))
-  return routes.map((route) => {
-    const { ingress, path } = route
-    if (path === '' || !servers.has(toServer(route))) return route
-    const matcher = { kind: 'regex', value: toNginxPattern(path) } as const
-    return { ...route, matcher, rewriteTarget: findRewriteTarget(ingress, path) }
-  })
-}
-
 /** Returns the path that the backend of a rule receives. */
 export function rewriteIngressPath({ path, rewriteTarget = '' }: IngressRoute, requested: string): string {
   if (!isSupportedRewriteTarget(rewriteTarget)) return requested
@@ -191,7 +179,7 @@ export function rewriteIngressPath({ path, rewriteTarget = '' }: IngressRoute, r
 /** Lists the rules of all Ingresses, also those that their controllers refuse. */
 export const listIngressRoutes = memoizeByIdentity((caches: InformerCaches): readonly IngressRoute[] => {
   const routes = listIngresses(caches).flatMap((ingress) => toRoutes(caches, ingress))
-  return spreadBlockingRefusals(applyRegexAnnotations(routes))
+  return spreadBlockingRefusals(adaptIngressRoutes(routes))
 })
 
 /** Lists the rules whose `host` matches, also those that their controllers would not use for it. */

@@ -33,18 +33,14 @@ import {
 } from '#protocol/packet'
 import { isSegment } from '#protocol/segment'
 import type { Backend } from '../backends.ts'
+import { getHooks } from '../controllers/index.ts'
 import { blameController } from '../controllers/messages.ts'
 import { detectStatusRetry } from '../controllers/retries.ts'
 import type { RouteController } from '../controllers/route-controller.ts'
 import { getPathMatch } from '../gateways/http-matches.ts'
 import { findHttpRouteEntry, type HttpRouteEntry, pickBackend } from '../gateways/http-routing.ts'
 import { blameRuleTimeout } from '../gateways/timeouts.ts'
-import {
-  awaitsFirstCheck,
-  explainUnhealthyTargets,
-  getNoTargetStatus,
-  selectTargets,
-} from '../health-checks/selection.ts'
+import { awaitsFirstCheck, explainUnhealthyTargets, selectTargets } from '../health-checks/selection.ts'
 import { findMisrouting } from '../ingresses/misrouting.ts'
 import {
   findIngressRoute,
@@ -53,13 +49,7 @@ import {
   rewriteIngressPath,
   takesPrecedence,
 } from '../ingresses/routing.ts'
-import {
-  getSourceIp,
-  isLoadBalancer,
-  leavesToLoadBalancer,
-  passToLoadBalancer,
-  sendFromLoadBalancer,
-} from '../load-balancer.ts'
+import { isLoadBalancer, leavesToLoadBalancer, passToLoadBalancer, sendFromLoadBalancer } from '../load-balancer.ts'
 import { INGRESS_NAMESPACE } from '../manifests.ts'
 import { type RoutedRequest, toRoutedRequest } from '../request.ts'
 import type { Target } from '../targets/route-target.ts'
@@ -264,7 +254,7 @@ function proxyToBackend(proxy: IngressProxy, received: Packet, backend: Backend)
     const usable = selectTargets(backend, targets)
     if (usable.length > 0) return balance(proxy, received, backend, usable)
     if (awaitsFirstCheck(targets)) return waitForFirstCheck(proxy, received, backend)
-    const noTargetStatus = getNoTargetStatus(backend)
+    const noTargetStatus = getHooks(backend.controller).getNoTargetStatus?.(backend) ?? 503
     const unhealthy = explainUnhealthyTargets(backend, targets)
     if (unhealthy !== undefined) {
       const cause = { ...unhealthy, backend: toRouteBackend(backend) }
@@ -404,7 +394,7 @@ function sendUpstream(proxy: IngressProxy, { packet, controller, targets }: Atte
   const upstream = createPacket(
     self,
     id,
-    { protocol: 'TCP', sourceIp: getSourceIp(proxy.network, controller), destinationIp: ip, port },
+    { protocol: 'TCP', sourceIp: controller.sourceIp ?? proxy.network.ip, destinationIp: ip, port },
     payload.kind === 'http' && payload.peer ? { ...payload, peer: getProxySocket(proxy, id, port) } : payload,
   )
   const cause = { hop: 'ingress', reason: `${ip}:${port} does not respond`, ...(target && { object: target }) } as const

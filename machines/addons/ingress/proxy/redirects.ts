@@ -12,8 +12,9 @@ export const formatSlashLocation = ({ protocol, host, path, query = '' }: Routed
 export function formatLocation(request: RoutedRequest, entry: HttpRouteEntry, redirect: RequestRedirect): string {
   const scheme = redirect.scheme || request.protocol.toLowerCase()
   const usualPort = scheme === 'https' ? 443 : 80
-  // The port of a listener of Traefik only names an entry point, such as 8000, which its Service exposes as 80.
-  const arrivalPort = entry.controller.id === 'traefik' ? request.port : (entry.listenerPort ?? request.port)
+  const arrivalPort = entry.controller.httpRouteRules.hasEntryPoints
+    ? request.port
+    : (entry.listenerPort ?? request.port)
   const port = redirect.port ?? (redirect.scheme ? usualPort : arrivalPort)
   const host = redirect.hostname || request.host
   const authority = port === usualPort ? host : `${host}:${port}`

@@ -39,7 +39,7 @@ function listIngressStatusUpdates(caches: InformerCaches, getAddresses: GetAddre
     const current = ingress.status?.loadBalancer?.ingress ?? []
     if (deepEqual(current, wanted)) return []
     // The user's own controller may publish the address of another class, and the two must not overwrite each other.
-    const mayWrite = controller.id === 'ingress-nginx' || ownAddresses.some((own) => deepEqual(current, own))
+    const mayWrite = controller.isBuiltIn || ownAddresses.some((own) => deepEqual(current, own))
     const object = { ...ingress, status: { loadBalancer: { ingress: wanted } } }
     return mayWrite ? [{ resource: INGRESSES, object, subresource: 'status' }] : []
   })

@@ -16,7 +16,7 @@ interface NodeTargetChoice {
   readonly podSetting: string
 }
 
-export function useNodeTargets<T extends Backend>(caches: InformerCaches, backend: T, choice: NodeTargetChoice): T {
+export function useNodeTargets(caches: InformerCaches, backend: Backend, choice: NodeTargetChoice): Backend {
   // The load balancer does not notice a rollout.
   const controller = { ...backend.controller, addAfterMs: 0, removeAfterMs: 0 }
   return { ...backend, controller, hasNodeTargets: true, upstream: resolveNodePorts(caches, controller, choice) }

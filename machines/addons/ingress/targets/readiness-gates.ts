@@ -25,7 +25,7 @@ export function findGateRule(caches: InformerCaches, backend: Backend): Readines
   if (service?.spec.selector === undefined || upstream.servicePort === undefined) return undefined
   const { name, namespace = '' } = service.metadata
   // A real ALB's gate is named after its TargetGroupBinding.
-  const conditionType = controller.id === 'gke' ? GKE_GATE : `${ALB_GATE_PREFIX}${name}`
+  const conditionType = controller.sharedGateType ?? `${ALB_GATE_PREFIX}${name}`
   return { conditionType, namespace, selector: service.spec.selector }
 }
 

@@ -24,7 +24,7 @@ import { type BackendChecks, getTargetCheck, planChecks } from '../health-checks
 import { isHealthy } from '../health-checks/selection.ts'
 import type { HealthCheck } from '../health-checks/settings.ts'
 import { listIngressRoutes } from '../ingresses/routing.ts'
-import { getSourceIp, LOAD_BALANCER_NETWORK, leavesToLoadBalancer } from '../load-balancer.ts'
+import { LOAD_BALANCER_NETWORK, leavesToLoadBalancer } from '../load-balancer.ts'
 import { findGateRule, findTargetPod, getTargetId, hasReadyContainers, listClosedGates } from './readiness-gates.ts'
 import type { RouteTargetProtocol, Target, TargetChanged } from './route-target.ts'
 
@@ -150,7 +150,7 @@ export function syncTargets(table: TargetTable): ActionResult<TargetTable> {
     const name = endpoint.target?.split('/').at(-1) ?? endpoint.ip
     const actor = routeTargetActor.beside(table.self, `${name}-${++lastTargetId}`)
     const group = getGroupKey(backend)
-    const sourceIp = getSourceIp(LOAD_BALANCER_NETWORK, backend.controller)
+    const sourceIp = backend.controller.sourceIp ?? LOAD_BALANCER_NETWORK.ip
     const health = check && { check, controllerName, sourceIp, isInitial }
     const input = { proxy: table.self, group, routeId, service, controller, endpoint, addAfterMs, removeAfterMs }
     effects.push(spawn(actor, 'route-target', { ...input, ...(health && { health }) }))

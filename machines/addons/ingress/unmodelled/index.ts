@@ -5,11 +5,13 @@
  * For example, an Ingress with `alb.ingress.kubernetes.io/scheme: internal` is reported, because the proxy would answer
  * a request from the internet. One with `alb.ingress.kubernetes.io/tags` is not.
  */
+
 import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCacheChanged, InformerCaches } from '#protocol/cache'
 import type { ApiObject, Service } from '#protocol/objects'
-import { isTargetTypeGuessed, TARGET_TYPE_ANNOTATION } from '../controllers/alb.ts'
+import type { RouteKind } from '../controllers/definition.ts'
+import { getHooks, listHooks } from '../controllers/index.ts'
 import { INGRESS_CLASSES, recognizeGatewayController, recognizeIngressController } from '../controllers/recognition.ts'
 import type { RouteController } from '../controllers/route-controller.ts'
 import {
@@ -37,9 +39,9 @@ type Source = readonly [kind: string, object: ApiObject]
 
 /** An Ingress or an HTTPRoute. */
 interface Route {
-  readonly kind: 'Ingress' | 'HTTPRoute'
+  readonly kind: RouteKind
   readonly object: ApiObject
-  readonly controllers: readonly RouteController['id'][]
+  readonly controllers: readonly RouteController[]
   /** The route itself, its IngressClass, and the Services of its backends. */
   readonly sources: readonly Source[]
   /** The gaps in its `spec`. */
@@ -58,7 +60,7 @@ export function listUnmodelledSettings(
   if (resource === 'services')
     return changed.some(({ metadata }) => metadata.annotations)
       ? listAllRouteGaps()
-      : listRoutes(caches).flatMap((route) => listGuessedTargetTypes(caches, route))
+      : listRoutes(caches).flatMap((route) => listServiceGaps(caches, route))
   if (resource === INGRESS_CLASSES || resource === 'namespaces') return listAllRouteGaps()
   if (resource === GATEWAYS || resource === GATEWAY_CLASSES)
     return [...changed.flatMap((object) => listGatewayGaps(resource, object)), ...listAllRouteGaps()]
@@ -136,7 +138,7 @@ function fromIngress(caches: InformerCaches, ingress: Ingress): Route {
   return {
     kind: 'Ingress',
     object: ingress,
-    controllers: [recognizeIngressController(createCacheLister(caches), ingress).id],
+    controllers: [recognizeIngressController(createCacheLister(caches), ingress)],
     sources: [
       ['Ingress', ingress],
       ...findSources(caches, 'IngressClass', INGRESS_CLASSES, [className ?? '']),
@@ -151,7 +153,7 @@ function fromHttpRoute(caches: InformerCaches, route: HttpRoute): Route {
   const services = listRules(route)
     .flatMap(({ backendRefs }) => listItems(backendRefs))
     .map(({ name, namespace = route.metadata.namespace }) => `${namespace}/${name}`)
-  const controllers = resolveParents(list, route).map(({ gateway }) => recognizeGatewayController(list, gateway).id)
+  const controllers = resolveParents(list, route).map(({ gateway }) => recognizeGatewayController(list, gateway))
   return {
     kind: 'HTTPRoute',
     object: route,
@@ -159,20 +161,10 @@ function fromHttpRoute(caches: InformerCaches, route: HttpRoute): Route {
     sources: [['HTTPRoute', route], ...findSources(caches, 'Service', 'services', services)],
     gaps: [
       ...listSpecGaps(GATEWAY_API_FIELDS[HTTP_ROUTES] as FieldRule, route),
-      ...(controllers.includes('gke') ? listGkePathGaps(route) : []),
+      ...listHooks(controllers).flatMap(({ listHttpRouteGaps }) => listHttpRouteGaps?.(route) ?? []),
     ],
   }
 }
-
-/** GKE's controller has refused such paths with the error GWCER104 (GoogleCloudPlatform/gke-gateway-api#54, kserve/kserve#5319). */
-const listGkePathGaps = (route: HttpRoute): FieldGap[] =>
-  listRules(route).flatMap(({ matches }, i) =>
-    listItems(matches).flatMap(({ path }, j): FieldGap[] => {
-      if (path?.type !== 'RegularExpression') return []
-      const field = `spec.rules[${i}].matches[${j}].path.type`
-      return [{ feature: 'ingress-feature', field, detail: 'RegularExpression, which a GKE Gateway may refuse' }]
-    }),
-  )
 
 const listRouteReferences = (caches: InformerCaches, { sources }: Route): Reference[] =>
   sources.flatMap(([kind, object]) => listReferences(caches, kind, object))
@@ -193,7 +185,7 @@ function listRouteGaps(caches: InformerCaches, route: Route): SimulationGapOccur
   const defaultGaps = isControllerKnown(caches) ? listDefaultGaps(route) : []
   return [
     ...annotationGaps,
-    ...listGuessedTargetTypes(caches, route),
+    ...listServiceGaps(caches, route),
     ...listRouteReferences(caches, route).flatMap(listTargetGaps),
     ...locate(route.kind, route.object, [...route.gaps, ...defaultGaps]),
   ]
@@ -204,32 +196,19 @@ function listRouteGaps(caches: InformerCaches, route: Route): SimulationGapOccur
  * behind that controller, not even with its vendor's own recipe. So they are assumptions.
  */
 function listDefaultGaps({ kind, object, controllers }: Route): FieldGap[] {
-  const isIngress = kind === 'Ingress'
-  const details = controllers.includes('openshift') ? ['health check: a TCP connection'] : []
-  // The class, the group or a flag of the controller may set the scheme instead.
-  const hasScheme = isIngress && object.metadata.annotations?.['alb.ingress.kubernetes.io/scheme'] !== undefined
-  if (controllers.includes('alb') && !hasScheme) details.push('an ALB without a scheme is internal')
+  const details = listHooks(controllers).flatMap(({ describeDefault }) => describeDefault?.(kind, object) ?? [])
   return details.map((detail) => ({ feature: 'ingress-default', field: 'spec', detail }))
 }
 
-/** The default of the AWS Load Balancer Controller is `instance`, with which a Service without a node port gets nothing. */
-function listGuessedTargetTypes(caches: InformerCaches, { kind, object, sources }: Route): SimulationGapOccurrence[] {
+function listServiceGaps(
+  caches: InformerCaches,
+  { kind, object, controllers, sources }: Route,
+): SimulationGapOccurrence[] {
   if (!isControllerKnown(caches)) return []
-  const list = createCacheLister(caches)
-  const isIngress = kind === 'Ingress'
-  const controllers = isIngress
-    ? [recognizeIngressController(list, object)]
-    : resolveParents(list, object as HttpRoute).map(({ gateway }) => recognizeGatewayController(list, gateway))
-  const gaps = sources.flatMap(([sourceKind, source]): FieldGap[] => {
-    const isGuessed = (controller: RouteController) => isTargetTypeGuessed(controller, object, source as Service)
-    if (sourceKind !== 'Service' || !controllers.some(isGuessed)) return []
-    const detail = `taken for ip, because ${formatObjectId('Service', source.metadata)} has no node port`
-    // Behind a Gateway, the controller reads a TargetGroupConfiguration in place of the annotation.
-    if (!isIngress)
-      return [
-        { feature: 'ingress-default', field: 'spec.rules', detail: `TargetGroupConfiguration's targetType ${detail}` },
-      ]
-    return [{ feature: 'ingress-default', field: `metadata.annotations[${TARGET_TYPE_ANNOTATION}]`, detail }]
+  const gaps = sources.flatMap(([sourceKind, source]) => {
+    if (sourceKind !== 'Service') return []
+    const found = controllers.map((each) => getHooks(each).findServiceGap?.(each, kind, object, source as Service))
+    return found.find((gap) => gap !== undefined) ?? []
   })
   return locate(kind, object, gaps)
 }

@@ -1,6 +1,8 @@
 /** Lists the assumptions and the unmodelled settings that the proxy reports after a change of its caches. */
+
 import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import type { InformerCacheChanged, InformerCaches } from '#protocol/cache'
+import { getHooks } from '../controllers/index.ts'
 import type { IngressRoute } from '../ingresses/ingress-route.ts'
 import { isUnsupportedRegex } from '../ingresses/paths.ts'
 import { INGRESS_CLASSES, INGRESSES, listIngressRoutes } from '../ingresses/routing.ts'
@@ -29,17 +31,11 @@ function listUnmodelledRules(caches: InformerCaches): SimulationGapOccurrence[] 
       detail,
     })
     if (route.service === undefined) return toGap('a backend other than a Service')
-    if (failsStrictValidation(route))
-      return toGap(
-        `the ${route.pathType} path ${route.path}, which ingress-nginx's admission webhook refuses by default; write pathType: ImplementationSpecific`,
-      )
+    const rejection = getHooks(route.controller).describeRejectedRule?.(route)
+    if (rejection !== undefined) return toGap(rejection)
     return isUnsupportedRegex(route.matcher) ? toGap(`the regular expression ${route.path}`) : []
   })
 }
-
-/** `ValidatePathType` of ingress-nginx, which its setting `strict-validate-path-type` turns on. */
-const failsStrictValidation = ({ controller, pathType, path }: IngressRoute): boolean =>
-  controller.id === 'ingress-nginx' && pathType !== 'ImplementationSpecific' && /[^\w./-]/.test(path)
 
 /** A host's name leads to one load balancer, whereas the simulator serves the rules of all of them. */
 function listSplitHosts(caches: InformerCaches): SimulationGapOccurrence[] {
@@ -49,7 +45,7 @@ function listSplitHosts(caches: InformerCaches): SimulationGapOccurrence[] {
     if (host === '' || loadBalancer === undefined) return []
     const first = firstByHost.getOrInsert(host, route)
     if (first.loadBalancer === loadBalancer) return []
-    const rule = controller.id === 'alb' ? 'each Ingress without a common group' : 'each Ingress'
+    const rule = controller.ingressRules.separates === 'groups' ? 'each Ingress without a common group' : 'each Ingress'
     const detail = `shares the host ${host} with ${first.routeId}, although ${rule} gets a load balancer of its own`
     return [{ feature: 'ingress-class', object: routeId, field: 'spec.rules', detail }]
   })
