@@ -88,8 +88,8 @@ it('keeps an assignment to a snapshot from the other steps', async () => {
   expect(await runModel({ ...test, count: 2, assertions: { '*': overwrite } })).toMatchObject({ status: 'passed' })
 })
 
-it('lets a microtask of an action run before the state is checked', async () => {
+it('lets two turns of the microtask queue pass after an action before the state is checked', async () => {
   const { test } = createCounterTest()
-  const up = (system: Counter) => queueMicrotask(() => test.events.up(system))
+  const up = (system: Counter) => queueMicrotask(() => queueMicrotask(() => test.events.up(system)))
   expect(await runModel({ ...test, count: 2, events: { ...test.events, up } })).toMatchObject({ status: 'passed' })
 })
