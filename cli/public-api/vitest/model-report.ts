@@ -41,10 +41,10 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
       return endRepeatedCase({ note: filterText(note), skip }, skip === undefined ? filterText(lines.join('\n')) : '')
     }
     const { verdict, failed, runner } = judged
-    const { skippedWalks, skippedMidTimerPaths = [] } = verdict.coverage
+    const { skippedWalks, skippedMidTimerPaths = [], slowProbe } = verdict.coverage
     const skipped = skippedMidTimerPaths.map(describeSkippedMidTimerPath)
     if (verdict.ok && skippedWalks !== undefined) skipped.unshift(`The random walks were skipped. ${skippedWalks}`)
-    printTestNotes(file, name, skipped)
+    printTestNotes(file, name, [...skipped, ...(slowProbe === undefined ? [] : [slowProbe])])
     // Each case that passes on a real cluster says so, which must not read like the verdict of the whole model.
     const title = verdict.realCluster && task ? task.name : name
     await assertVerdict({ name: title, file }, omitShownWarnings(verdict), (failure) => {

@@ -247,6 +247,7 @@ export function formatModelTestCoverage(coverage: ModelTestCoverage & { readonly
           `Skipped:       ${pluralize(skippedRuns, 'run')} of the fault search, in which an overlapping command was refused`,
         ]
       : []),
+    ...(coverage.slowProbe ? [`Slow:          ${coverage.slowProbe}`] : []),
     ...(states.unreached.length > 0 ? [`Not reached:   ${states.unreached.join(', ')}`] : []),
     ...(hits !== undefined && faults > 0 ? [`Hit your code: ${hits} of ${pluralize(faults, 'injected fault')}`] : []),
     ...(singles ? [`Single faults: ${singles.run} of ${singles.total}`] : []),

@@ -212,10 +212,24 @@ function observe(workload: Workload, previous: Observation | undefined, nowMs: n
 }
 
 /** The default stability window of a condition: that of the running pod which may take longest to fail. */
-export const computeDefaultWindowMs = ({ reader }: ObservedCluster): number =>
-  (reader.list('pods') as Pod[])
-    .filter((pod) => isRunning(pod) && !isSystemWorkload(pod))
-    .reduce((longest, pod) => Math.max(longest, computeWindowMs(pod)), MIN_WINDOW_MS)
+export const computeDefaultWindowMs = (cluster: ObservedCluster): number =>
+  listRunningUserPods(cluster).reduce((longest, pod) => Math.max(longest, computeWindowMs(pod)), MIN_WINDOW_MS)
+
+/** Finds the container whose liveness probe needs the longest default window, and names it with its workload. */
+export function findSlowestProbe(cluster: ObservedCluster): { container: string; windowMs: number } | undefined {
+  const probes = listRunningUserPods(cluster).flatMap((pod) => listLivenessKills(pod).map((kill) => ({ pod, ...kill })))
+  const [slowest] = probes.sort((a, b) => b.afterMs - a.afterMs)
+  if (slowest === undefined) return undefined
+  const { pod, name, afterMs } = slowest
+  // A call of `cluster.get` or a read of `cluster.now` would count as one of the test's own reads.
+  const get = <T extends ApiObject>(resource: string) => cluster.reader.list(resource) as T[]
+  const workloads = assessClusterWorkloads({ system: cluster.system, get }, cluster.options.epoch + cluster.system.now)
+  const owner = workloads.find(({ pods }) => pods.some(({ metadata }) => metadata.uid === pod.metadata.uid))
+  return { container: `container ${name} of ${formatName(owner?.object ?? pod)}`, windowMs: toWindowMs(afterMs) }
+}
+
+const listRunningUserPods = ({ reader }: ObservedCluster): Pod[] =>
+  (reader.list('pods') as Pod[]).filter((pod) => isRunning(pod) && !isSystemWorkload(pod))
 
 const isRunning = ({ status, metadata }: Pod): boolean =>
   status?.phase === 'Running' && metadata.deletionTimestamp === undefined
@@ -320,21 +334,29 @@ const computeSignature = (pod: Pod): string =>
     getContainerStatuses(pod).map((c) => c.restartCount),
   ])
 
+/** Lists each container that has a liveness probe, with the time that the probe needs to kill it. */
+function listLivenessKills({ spec }: Pod): { name: string; afterMs: number }[] {
+  const { containers, initContainers = [], terminationGracePeriodSeconds = 30 } = spec
+  return [...initContainers, ...containers].flatMap(({ name, livenessProbe }) => {
+    if (livenessProbe === undefined) return []
+    const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = livenessProbe
+    const seconds = initialDelaySeconds + periodSeconds * failureThreshold + terminationGracePeriodSeconds
+    return { name, afterMs: seconds * 1_000 }
+  })
+}
+
+const toWindowMs = (failureMs: number): number =>
+  Math.min(MAX_WINDOW_MS, Math.max(MIN_WINDOW_MS, failureMs + STATUS_LAG_MS))
+
 /** Returns how long a pod must stay ready: longer than its liveness probes need to kill it, and than its previous run. */
 const computeWindowMs = memoizeByIdentity((pod: Pod): number => {
-  const { containers, initContainers = [], terminationGracePeriodSeconds = 30 } = pod.spec
-  const livenessKillsMs = [...initContainers, ...containers].map(({ livenessProbe }) => {
-    if (livenessProbe === undefined) return 0
-    const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = livenessProbe
-    return (initialDelaySeconds + periodSeconds * failureThreshold + terminationGracePeriodSeconds) * 1_000
-  })
+  const livenessKillsMs = listLivenessKills(pod).map(({ afterMs }) => afterMs)
   const previousRunsMs = getContainerStatuses(pod).map(({ lastState }) => {
     const { startedAt, finishedAt, reason } = lastState?.terminated ?? {}
     // The reason is Unknown after a node reboot, which says nothing about the container.
     return startedAt && finishedAt && reason !== 'Unknown' ? parseTime(finishedAt) - parseTime(startedAt) : 0
   })
-  const longestMs = Math.max(...livenessKillsMs, ...previousRunsMs) + STATUS_LAG_MS
-  return Math.min(MAX_WINDOW_MS, Math.max(MIN_WINDOW_MS, longestMs))
+  return toWindowMs(Math.max(0, ...livenessKillsMs, ...previousRunsMs))
 })
 
 /** Returns the workload's problem, followed by its blockers. */
