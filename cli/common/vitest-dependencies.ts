@@ -9,6 +9,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve, sep } from 'node:path'
 import type { WorkerGlobalState } from 'vitest'
+import { clearBetweenRuns } from '#actor-model/base/reruns'
 import { observeManifestReads } from './manifest-reads.ts'
 import { isInRevisionFolder } from './revision-folder.ts'
 
@@ -16,7 +17,7 @@ import { isInRevisionFolder } from './revision-folder.ts'
 const findWorker = (): WorkerGlobalState | undefined => Reflect.get(globalThis, '__vitest_worker__')
 
 /** The paths that all test files of this process have added so far. */
-const addedPaths = new Set<string>()
+const addedPaths = clearBetweenRuns(new Set<string>())
 
 export const isVitestRecording = (): boolean => findWorker()?.dependencies !== undefined
 

@@ -1,6 +1,7 @@
 /** Reports the tests of `.Capabilities.APIVersions` whose answers may differ from those of the user's cluster. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
+import { clearBetweenRuns } from '#actor-model/base/reruns'
 import type { ApiProfile } from '#api/schema/schema'
 import { isBuiltInGroup } from '#api/versions/other-releases'
 import { isInRevisionFolder } from '../common/revision-folder.ts'
@@ -20,7 +21,7 @@ interface ApiCheck {
 }
 
 /** The notices that this process has printed. A test renders a chart many times. */
-const printedNotices = new Set<string>()
+const printedNotices = clearBetweenRuns(new Set<string>())
 
 /** Lists what a cluster serves, in both forms that a chart can ask for. */
 export const listServedApis = ({ resources }: ApiProfile): string[] => [

@@ -4,6 +4,7 @@ import { hash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { LRUCache } from 'lru-cache'
+import { clearBetweenRuns } from '#actor-model/base/reruns'
 import { tryCall } from '#actor-model/base/try-call'
 import { LIMITS } from '#actor-model/options/limits'
 import type { ApiProfile } from '#api/schema/schema'
@@ -44,7 +45,7 @@ interface Reading {
  * A search applies the same paths in hundreds of runs, and each reading may start Helm or kustomize. Its runs must also
  * agree on the random values of a chart.
  */
-const readings = new LRUCache<string, Reading>({ max: 100 })
+const readings = clearBetweenRuns(new LRUCache<string, Reading>({ max: 100 }))
 
 /** Reads paths for `apply`. The result is reused for as long as the files have the same content. */
 export const readManifestsOfPaths: ManifestReader = (paths, profile, namespace) => {

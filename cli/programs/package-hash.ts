@@ -6,6 +6,7 @@ import { createPathsMatcher } from 'get-tsconfig'
 import { tryCall } from '#actor-model/base/try-call'
 import type { ProgramSource } from '#protocol/program'
 import type { ProgramImage } from '#protocol/program-image'
+import { findLockFiles } from '../common/lock-files.ts'
 import { findProject } from '../common/tsconfig.ts'
 import { addVitestDependencies } from '../common/vitest-dependencies.ts'
 import { isHiddenFromImage } from './hidden-files.ts'
@@ -18,7 +19,6 @@ const CODE_FILE = /\.([cm]?[jt]s|[jt]sx|node|wasm)$|(^|\/)(package|tsconfig)\.js
 /** A match in a comment or a string does no harm: at worst, the hash covers one more file. */
 const IMPORT = /\b(?:from|import|require)[\s(]*['"`]([^'"`\n]+)['"`]/g
 const PACKAGE_NAME = /^(?:@[\w.-]+\/)?\w[\w.-]*(?=\/|$)/
-const LOCK_FILES = ['package-lock.json', 'npm-shrinkwrap.json', 'pnpm-lock.yaml', 'yarn.lock', 'bun.lock']
 /** A file without a `package.json` may be in a folder as large as a home directory. */
 const MAX_ENTRIES = 20_000
 const MAX_FILE_BYTES = 16 * 2 ** 20
@@ -111,13 +111,6 @@ function findDependency(folder: string, name: string): string | undefined {
   const path = join(folder, 'node_modules', name)
   if (existsSync(path)) return realpathSync.native(path)
   return dirname(folder) === folder ? undefined : findDependency(dirname(folder), name)
-}
-
-/** A workspace has one lock file above all of its packages. */
-function findLockFiles(folder: string): string[] {
-  const files = LOCK_FILES.map((name) => join(folder, name)).filter((file) => existsSync(file))
-  if (files.length > 0 || dirname(folder) === folder) return files
-  return findLockFiles(dirname(folder))
 }
 
 const digestFile = (file: string): string | undefined => summarizeFile(file)?.hash

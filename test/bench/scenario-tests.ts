@@ -38,12 +38,12 @@ const SHOP_TESTS = {
     "const requests = cluster.traffic('http://' + app + '.shop'); kubectl.scale(target, 4, inShop); run('30s'); expect(requests.failed).toBe(0)",
 }
 
-const createShopTestFile = (body: string): string => `
+const createShopTestFile = (manifests: string, body: string): string => `
 import { loadManifests } from 'kube-orrery/node'
 import { scenarioTest } from 'kube-orrery/vitest'
 import { expect } from 'vitest'
 
-const shop = await loadManifests('../docs/examples/shop')
+const shop = await loadManifests('${manifests}')
 const inShop = { namespace: 'shop' }
 
 for (const [app, container, node] of [['api', 'api', 'node-1'], ['web', 'nginx', 'node-2']])
@@ -55,6 +55,9 @@ for (const [app, container, node] of [['api', 'api', 'node-1'], ['web', 'nginx',
   })
 `
 
+export const createShopTestFiles = (manifests: string): string[] =>
+  Object.values(SHOP_TESTS).map((body) => createShopTestFile(manifests, body))
+
 /** The CPU time is that of all threads. */
 type Usage = [cpuMs: number, peakMb: number]
 
@@ -64,7 +67,7 @@ export const measureScenarioTests = (tests: number): Usage => measureVitest([cre
 export const measureSmallFiles = (files: number): Usage => measureVitest(Array(files).fill(createTestFile(1)))
 
 export const measureShopSuite = (...flags: string[]): Usage =>
-  measureVitest(Object.values(SHOP_TESTS).map(createShopTestFile), flags)
+  measureVitest(createShopTestFiles('../docs/examples/shop'), flags)
 
 export const measureStarter = (): Usage => measureProject(['web.test', 'upgrade.test'], () => undefined)
 
@@ -80,25 +83,28 @@ function measureVitest(testFiles: readonly string[], flags: readonly string[] = 
   })
 }
 
-/** Runs vitest in a new project, once `edit` has changed it. The project finds its other packages in the checkout. */
-function measureProject(selection: readonly string[], edit: () => void, expectedStatus = 0): Usage {
-  const installed = join(PROJECT, 'node_modules/kube-orrery')
+/** Creates a project that finds its other packages in the checkout. Disposing of the result removes the project. */
+export function createProject(): Disposable & { readonly folder: string } {
+  const folder = resolve(PROJECT)
+  const installed = join(folder, 'node_modules/kube-orrery')
   mkdirSync(installed, { recursive: true })
-  try {
-    for (const path of ['package.json', 'dist']) cpSync(path, join(installed, path), { recursive: true })
-    writeFileSync(join(PROJECT, 'package.json'), '{ "type": "module", "devDependencies": { "kube-orrery": "*" } }')
-    execFileSync(process.execPath, ['cli/orrery.js', 'init', PROJECT])
-    edit()
-    // The usage of a process includes that of its threads, but not that of its children.
-    const vitestArgs = ['run', '--pool=threads', '--maxWorkers=1', ...selection]
-    const args = ['--import', PRINT_USAGE, resolve('node_modules/vitest/vitest.mjs'), ...vitestArgs]
-    // Every run is cold, and is that of a developer's machine.
-    const env = { ...process.env, CI: undefined, NODE_COMPILE_CACHE: resolve(PROJECT, 'compile-cache') }
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: PROJECT, env, encoding: 'utf8' })
-    if (status !== expectedStatus) throw new Error(`vitest exited with ${status}:\n${stdout}${stderr}`)
-    const usage = JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as NodeJS.ResourceUsage
-    return [(usage.userCPUTime + usage.systemCPUTime) / 1_000, usage.maxRSS / 1_024]
-  } finally {
-    rmSync(PROJECT, { recursive: true })
-  }
+  for (const path of ['package.json', 'dist']) cpSync(path, join(installed, path), { recursive: true })
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module", "devDependencies": { "kube-orrery": "*" } }')
+  execFileSync(process.execPath, ['cli/orrery.js', 'init', PROJECT])
+  return { folder, [Symbol.dispose]: () => rmSync(folder, { recursive: true }) }
+}
+
+/** Runs vitest in a new project, once `edit` has changed it. */
+function measureProject(selection: readonly string[], edit: () => void, expectedStatus = 0): Usage {
+  using project = createProject()
+  edit()
+  // The usage of a process includes that of its threads, but not that of its children.
+  const vitestArgs = ['run', '--pool=threads', '--maxWorkers=1', ...selection]
+  const args = ['--import', PRINT_USAGE, resolve('node_modules/vitest/vitest.mjs'), ...vitestArgs]
+  // Every run is cold, and is that of a developer's machine.
+  const env = { ...process.env, CI: undefined, NODE_COMPILE_CACHE: resolve(PROJECT, 'compile-cache') }
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: project.folder, env, encoding: 'utf8' })
+  if (status !== expectedStatus) throw new Error(`vitest exited with ${status}:\n${stdout}${stderr}`)
+  const usage = JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as NodeJS.ResourceUsage
+  return [(usage.userCPUTime + usage.systemCPUTime) / 1_000, usage.maxRSS / 1_024]
 }

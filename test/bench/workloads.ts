@@ -38,6 +38,7 @@ import {
   measureRolloutSeeds,
   measureShutdown,
 } from './programs.ts'
+import { measureStarterReruns, measureSuiteRerun } from './reruns.ts'
 import {
   measureFailingStarter,
   measureScenarioTests,
@@ -86,6 +87,10 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['scenario-tests-20', () => measureScenarioTests(20)],
   ['suite', () => measureShopSuite()],
   ['suite-isolated', () => measureShopSuite('--isolate')],
+  ['starter-reruns', () => measureStarterReruns()],
+  ['starter-reruns-cold', () => measureStarterReruns('forks')],
+  ['suite-rerun', () => measureSuiteRerun()],
+  ['suite-rerun-cold', () => measureSuiteRerun('forks')],
   ['test-files-20', () => measureSmallFiles(20)],
   ['test-files-100', () => measureSmallFiles(100)],
   ['faults-500', () => measureFaultRuns(500)],
@@ -121,6 +126,8 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
 
 /** Rows that run only when `--only` names them. */
 export const OPTIONAL_WORKLOADS: readonly string[] = [
+  'starter-reruns-cold',
+  'suite-rerun-cold',
   'model-200-threads-1',
   'model-200-threads-2',
   'operator-go',

@@ -16,6 +16,7 @@ import { enableHelm } from '../../helm/program.ts'
 import { enableKubectlFiles } from '../../input/kubectl-files.ts'
 import { showProgress } from '../../output/progress.ts'
 import { enableSimulationNotice } from '../../testing/real-cluster/simulation-notice.ts'
+import { extendVitest } from '../../testing/warm-pool/extensions.ts'
 import { withFilteredMessages } from './filter.ts'
 import { filterPlainTests } from './filter-plain-tests.ts'
 import { type ClusterMatchers, matchers } from './matchers.ts'
@@ -49,9 +50,11 @@ export function testModel<M extends AnyStateMachine, S = Cluster>(options: TestM
   testModelWithReports({ test, ...options })
 }
 
-expect.extend(withFilteredMessages(matchers))
-adaptToContain()
-filterPlainTests()
+extendVitest(() => {
+  expect.extend(withFilteredMessages(matchers))
+  adaptToContain()
+  filterPlainTests()
+})
 showProgress()
 enableKubectlFiles()
 enableHelm()

@@ -2,6 +2,7 @@ import * as v from 'valibot'
 import type { MatcherState } from 'vitest'
 import type { StateValue } from 'xstate'
 import { isAssertionError } from '#actor-model/base/assertion'
+import { resetBetweenRuns } from '#actor-model/base/reruns'
 import { checkArguments } from '#actor-model/options/arguments'
 import { parseOptions } from '#actor-model/options/parse'
 import { UsageError } from '#actor-model/options/usage-error'
@@ -122,6 +123,7 @@ function reportFailure(
 
 /** The warnings that the present file has printed, so that each appears only once. */
 let printed = { testPath: '', keys: new Set<string>() }
+resetBetweenRuns(() => printed.keys.clear())
 
 /**
  * Passes the warnings of a matcher on to the scenario or model around it, or else prints them. Returns them.

@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
+import { clearBetweenRuns, resetBetweenRuns } from '#actor-model/base/reruns'
 import { isManifestRefusal } from '#runtime/cluster/install/refused-manifests'
 import { formatMachineCoverage } from '#runtime/testing/engine/coverage/machines'
 import { explainFailure } from '#runtime/testing/engine/diagnostics/explain'
@@ -40,10 +41,13 @@ type UnrecordedRun = Pick<FinishedRun, 'error'> & { readonly isSimulation?: bool
 
 type TestIdentity = Pick<LoadedScenario, 'name' | 'file' | 'operatorCommand'>
 
-const noteSelector = new TestNoteSelector()
+let noteSelector = new TestNoteSelector()
+resetBetweenRuns(() => {
+  noteSelector = new TestNoteSelector()
+})
 
 /** The name of the test that has reported a refusal of manifests, by its file and the message. */
-const reportedRefusals = new Map<string, string>()
+const reportedRefusals = clearBetweenRuns(new Map<string, string>())
 
 /** Finds another test of the file whose manifests were refused with the same error. Tests usually share their manifests. */
 function findEarlierRefusal({ name, file }: TestIdentity, error: unknown): string | undefined {

@@ -2,13 +2,15 @@
  * The programs that this thread has loaded, by hash. Options, snapshots, recordings and jobs hold only references, so
  * no data can make a cluster run code that the user has not loaded.
  */
+
+import { clearBetweenRuns } from '#actor-model/base/reruns'
 import { UsageError } from '#actor-model/contract'
 import type { Program, ProgramFactory, ProgramReference } from './program.ts'
 
 type LoadedProgram = Program & { readonly createInstance: ProgramFactory }
 type ProgramKey = Pick<Program, 'name' | 'hash'>
 
-const programs = new Map<string, LoadedProgram>()
+const programs = clearBetweenRuns(new Map<string, LoadedProgram>())
 
 export function registerProgram(program: Program, createInstance: ProgramFactory): void {
   // The program that was loaded last comes last.

@@ -5,6 +5,7 @@
  * and `storeReleases` writes the Secret of revision 1 before and after them.
  */
 
+import { clearBetweenRuns } from '#actor-model/base/reruns'
 import type { Duration } from '#actor-model/options/duration'
 import { formatRfc3339 } from '#base/time/time'
 import { LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
@@ -41,7 +42,7 @@ export interface ChartRelease extends ReleaseName {
 export type ChartReleases = ReadonlyMap<string, ChartRelease>
 
 /** The releases that `loadConfig` has read in this process. A copy of an object has only the key of its release. */
-export const loadedReleases = new Map<string, ChartRelease>()
+export const loadedReleases = clearBetweenRuns(new Map<string, ChartRelease>())
 
 /** Returns the label and annotations by which Helm recognizes the objects of a release. */
 export const toOwnershipMetadata = ({ name, namespace }: ReleaseName) => ({

@@ -1,4 +1,5 @@
 /** Prints what a user's component logs, and notices about options. */
+import { clearBetweenRuns } from '#actor-model/base/reruns'
 
 let filter = (values: readonly unknown[]): readonly unknown[] => values
 
@@ -13,7 +14,7 @@ export function printLog(values: readonly unknown[]): void {
 }
 
 /** Options are validated again for each run of a test. */
-const printedNotices = new Set<string>()
+const printedNotices = clearBetweenRuns(new Set<string>())
 let areNoticesMuted = false
 
 /** For a thread that runs the tests of another, which has printed the same notices. */

@@ -9,6 +9,7 @@ export default {
     'runtime/public-api/testing.ts',
     'runtime/public-api/diagrams.ts',
     'cli/public-api/vitest/index.ts',
+    'cli/public-api/vitest-pool.ts',
     'cli/public-api/node-test.ts',
     'cli/public-api/node.ts',
     'runtime/public-api/runtime.ts',
