@@ -5,7 +5,7 @@ import { findPodSpec } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
 import type { ApiObject, Deployment, HorizontalPodAutoscaler, Pod, Service } from '#protocol/objects'
 import { dropNulls, getTemplatePod, selectsPod } from '#runtime/cluster-state/queries/pod-templates'
-import { isScaleTarget } from '#runtime/cluster-state/references/autoscalers'
+import { isScaleTarget } from '#runtime/lint/references/autoscalers'
 
 /** An object that creates pods, such as a Deployment or a CronJob. */
 export interface Workload {

@@ -2,7 +2,7 @@
 import { groupBy } from '#actor-model/base/collections'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { formatAdvice, type WarningAdvice } from '#runtime/testing/engine/verdict'
-import { listMissingObjectWarnings } from '#runtime/testing/engine/warnings/broken-references'
+import { listMissingObjectWarnings } from '#runtime/testing/engine/warnings/lint'
 import { printErrorLine } from './terminal.ts'
 
 /** Prints each message to standard error, and then the advice that they share. */

@@ -19,7 +19,7 @@ import { getManifestId } from '#manifests/source-position'
 import type { ApiObject, ConfigMap } from '#protocol/objects'
 import { getTemplatePod } from '#runtime/cluster-state/queries/pod-templates'
 import { hasPodTemplate } from '#runtime/cluster-state/queries/settings'
-import { isUsedBy } from '#runtime/manifest-check/queries/usage'
+import { isUsedBy } from '#runtime/cluster-state/queries/usage'
 import { definesApplication } from '../../input/gitops/applications.ts'
 
 /** Kinds that affect their whole namespace, or the whole cluster, without being referenced. */

@@ -7,7 +7,7 @@ import {
   monitorTrafficSenders,
   monitorUserCode,
 } from '#runtime/testing/engine/monitors/monitors'
-import { monitorReferences } from '#runtime/testing/engine/warnings/broken-references'
+import { monitorManifests } from '#runtime/testing/engine/warnings/lint'
 import { monitorTopologyKeys } from '#runtime/testing/engine/warnings/missing-topology'
 import { monitorWrittenObjects } from '#runtime/testing/engine/warnings/written-objects'
 
@@ -19,7 +19,7 @@ export const READINESS_TEST: FrontEnd = {
     monitorQueriedNames,
     monitorDeclarations,
     monitorTrafficSenders,
-    monitorReferences,
+    monitorManifests,
     monitorWrittenObjects,
     monitorTopologyKeys,
   ],

@@ -14,10 +14,10 @@ import { getManifestId } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
 import { findDependencies } from '#runtime/cluster-state/queries/dependencies'
 import { getId, getPodSpec, getTemplatePod, listContainers } from '#runtime/cluster-state/queries/pod-templates'
+import { isUsedBy } from '#runtime/cluster-state/queries/usage'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { WORKLOAD_KINDS } from '../queries/objects.ts'
-import { isUsedBy } from '../queries/usage.ts'
 
 /** Lists the objects that were added, altered or removed. An altered one is listed in both of its versions. */
 export function listChangedObjects(before: readonly LocatedManifest[], after: readonly LocatedManifest[]): ApiObject[] {

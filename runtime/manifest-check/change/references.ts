@@ -31,7 +31,7 @@ import { describeNearestRecord } from '#runtime/cluster-state/queries/nearest-re
 import { getId, getNamespace, getTemplatePod, selectsPod } from '#runtime/cluster-state/queries/pod-templates'
 import { listDeclaredWorkloads } from '#runtime/cluster-state/queries/settings'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
-import { isUnknownHost } from '#runtime/cluster-state/references/hosts'
+import { isUnknownHost } from '#runtime/lint/references/hosts'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { getClientOptions, tryRequest } from '../observation/connectivity.ts'
 import { listFailedConnections } from '../observation/denied-request.ts'

@@ -16,7 +16,7 @@ import {
 } from '#runtime/cluster-state/queries/pod-templates'
 import { getTargetPort, isMetricsPort } from '#runtime/cluster-state/queries/ports'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
-import { listRouteBackends } from '#runtime/cluster-state/references/routes'
+import { listRouteBackends } from '#runtime/lint/references/routes'
 import { admitsOnlyOwnPods, findMistakenPolicyPort } from '../queries/network-policies.ts'
 import { findReferencedObject, getEndpoint, isServing, toReference } from '../queries/objects.ts'
 import { isAssumed, listDependencyPaths } from '../queries/programs.ts'

@@ -11,7 +11,7 @@ import { findAddresses, findServiceByHost, isAddressVariable } from '#runtime/cl
 import { listContainers } from '#runtime/cluster-state/queries/pod-templates'
 import type { SettingSource } from '#runtime/cluster-state/queries/settings'
 import { getUserProfile } from '#runtime/cluster-state/queries/user-profile'
-import { omitCredentials } from '#runtime/cluster-state/references/hosts'
+import { omitCredentials } from '#runtime/lint/references/hosts'
 import { listExternalAddresses, type NamedAddress } from '#runtime/testing/engine/warnings/denied-addresses'
 
 export interface Call {

@@ -13,9 +13,9 @@ import type { ApiObject, Job, Pod, Service, StatefulSet } from '#protocol/object
 import type { ObjectHistory } from '#runtime/cluster-state/queries/object-history'
 import { createLister, type ObjectReader } from '#runtime/cluster-state/queries/object-reader'
 import { getId, getTemplatePod } from '#runtime/cluster-state/queries/pod-templates'
-import { TEMPLATE_RESOURCES } from '#runtime/cluster-state/references/rule'
 import { type ApplicationObjects, ROUTE_RESOURCES } from '#runtime/inspection/application/graph'
 import type { KeyedObject } from '#runtime/inspection/application/workloads'
+import { TEMPLATE_RESOURCES } from '#runtime/lint/references/reference'
 import { findScaling } from './workload-lines.ts'
 
 const JOBS = 'jobs.batch'

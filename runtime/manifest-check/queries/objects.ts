@@ -22,8 +22,8 @@ import { declaresPort } from '#runtime/cluster-state/queries/ports'
 import type { ResourceTypes } from '#runtime/cluster-state/queries/resource-types'
 import { isReady } from '#runtime/cluster-state/queries/views'
 import { countReplicas, getController, type Workload } from '#runtime/cluster-state/queries/workloads'
-import { isScaleTarget } from '#runtime/cluster-state/references/autoscalers'
 import { getNodesFromClusterDump } from '#runtime/cluster-state/topology/dump'
+import { isScaleTarget } from '#runtime/lint/references/autoscalers'
 
 export { countRestarts } from '#runtime/cluster-state/queries/pod-view'
 

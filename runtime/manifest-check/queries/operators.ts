@@ -5,7 +5,7 @@ import { findResourceByName } from '#api/schema/schema'
 import type { ApiObject } from '#protocol/objects'
 import { listWorkloads } from '#runtime/cluster/waits/readiness'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
-import { isIntendedWorkload, mayActIn, mayCreatePods } from '#runtime/cluster-state/references/suppliers'
+import { isIntendedWorkload, mayActIn, mayCreatePods } from '#runtime/lint/references/suppliers'
 import type { ClusterView } from './objects.ts'
 
 export const listCustomResources = (cluster: ClusterView): ApiObject[] =>

@@ -7,15 +7,12 @@ import { findDatabaseImage } from '#machines/container/images/databases'
 import { findReloadAnnotation } from '#manifests/reloaders'
 import { listConfiguration } from '#runtime/cluster-state/queries/configuration'
 import { listDroppedCalls } from '#runtime/cluster-state/queries/dropped-calls'
-import { createObjectHistory } from '#runtime/cluster-state/queries/object-history'
 import { getId, getTemplatePod } from '#runtime/cluster-state/queries/pod-templates'
+import { isUsedBy } from '#runtime/cluster-state/queries/usage'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
-import { variableOrder } from '#runtime/cluster-state/references/containers'
-import { resolveReferences } from '#runtime/cluster-state/references/index'
 import { type FactOf, listFacts } from '../observation/facts.ts'
 import { isInitialDeployment, type Observation } from '../observation/observation.ts'
 import { type ClusterView, findStored } from '../queries/objects.ts'
-import { isUsedBy } from '../queries/usage.ts'
 import { type Detection, defineRule } from './rule.ts'
 
 /** Lists the workloads with a pod that the apply did not replace. Such a pod keeps its old environment and token. */
@@ -113,30 +110,6 @@ export const revokedToken = defineRule({
       }
     }),
   fix: 'Keep the ServiceAccount as an ordinary object. Helm deletes and recreates a hook in each upgrade.',
-})
-
-/** The kubelet expands `$(NAME)` only if the variable is defined earlier, and otherwise leaves the text as it is. */
-export const unexpandedVariable = defineRule({
-  id: 'unexpanded-variable',
-  summary:
-    'A `$(NAME)` in `env`, `command` or `args` refers to a variable that is not defined, or only further down in `env`, so Kubernetes does not expand the reference.',
-  severity: 'warning',
-  onlyInitialDeployment: true,
-  detect({ before: { cluster, objects } }) {
-    const { store, profile } = cluster.reader
-    const history = createObjectHistory(store === undefined ? [] : [store], profile)
-    const ids = new Set(objects.map(getId))
-    const broken = resolveReferences(history, cluster.options, [variableOrder]).flatMap(({ object, message }) =>
-      message !== undefined && ids.has(object) ? { object, text: `it ${message.slice(object.length + 1, -1)}` } : [],
-    )
-    return groupBy(broken, ({ object }) => object).map(([{ object, text }, ...others]) => ({
-      property: 'config-follows' as const,
-      object,
-      message: text,
-      evidence: ['The container gets the literal text', ...others.map((other) => `Also, ${other.text}`)],
-    }))
-  },
-  fix: variableOrder.fix,
 })
 
 /** Lists the calls that were first dropped in this experiment, as those of a CronJob or of a new version are. */

@@ -9,7 +9,7 @@ import { findMissingRequest } from '#runtime/cluster-state/diagnosis/autoscalers
 import { getId, getPodSpec } from '#runtime/cluster-state/queries/pod-templates'
 import { getObjectCondition } from '#runtime/cluster-state/queries/views'
 import type { Workload } from '#runtime/cluster-state/queries/workloads'
-import { getScaleTargetId, isScaleTarget } from '#runtime/cluster-state/references/autoscalers'
+import { getScaleTargetId, isScaleTarget } from '#runtime/lint/references/autoscalers'
 import { formatChanges } from '../observation/monitor.ts'
 import { isInitialDeployment, type Observation } from '../observation/observation.ts'
 import { hasGrownSince } from '../queries/node-pools.ts'

@@ -20,12 +20,12 @@ import { monitorActorCalls, monitorActorLoops, monitorWriteLoops } from './monit
 import { confirmConnection, endOnEarlierRefusal, finishRealTraffic } from './real-cluster.ts'
 import type { Monitor, RunContext } from './run-context.ts'
 import { createScriptScope } from './script/script-scope.ts'
-import { monitorReferences } from './warnings/broken-references.ts'
 import { monitorDroppedCalls } from './warnings/dropped-calls.ts'
 import { monitorCommandSelections } from './warnings/empty-selections.ts'
 import { monitorGuessedPeers } from './warnings/guessed-peers.ts'
 import { monitorIgnoredCosts } from './warnings/ignored-costs.ts'
 import { watchForLateCrash } from './warnings/late-crashes.ts'
+import { monitorManifests } from './warnings/lint.ts'
 import { monitorTopologyKeys } from './warnings/missing-topology.ts'
 import { monitorRealTimers } from './warnings/real-timers.ts'
 import { monitorRedirectedTraffic } from './warnings/redirected-traffic.ts'
@@ -71,7 +71,7 @@ export const USER_TEST: FrontEnd = {
     monitorRedirectedTraffic,
     monitorCommandWarnings,
     monitorCommandSelections,
-    monitorReferences,
+    monitorManifests,
     monitorUndeclaredPorts,
     monitorTopologyKeys,
     monitorUndeclaredDependencies,

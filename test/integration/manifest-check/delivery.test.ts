@@ -3,8 +3,8 @@ import { beforeEach, expect, test } from 'vitest'
 import { stringify } from 'yaml'
 import type { LocatedManifest } from '#manifests/problems'
 import { attachManifestSource } from '#manifests/source-position'
-import { leftoverHook } from '#runtime/manifest-check/rules/delivery'
-import type { ObservationWithHarms } from '#runtime/manifest-check/rules/rule'
+import { leftoverHook } from '#runtime/lint/delivery/hooks'
+import type { ManifestView } from '#runtime/lint/view'
 import { checkManifests } from '#runtime/public-api/testing'
 import { application, CHART, createRepository, skipWithoutTools, toYaml } from '#test/support/gitops'
 
@@ -86,7 +86,7 @@ test('the hooks that an upgrade finds again are reported', () => {
   })
   const detect = (path: string) =>
     leftoverHook
-      .detect({ before: { manifests: load(path) } } as unknown as ObservationWithHarms)
+      .detect({ manifests: load(path) } as unknown as ManifestView)
       .map(({ object }) => object?.split('/').at(-1))
       .sort()
   expect(detect('chart')).toEqual(['forced', 'kept', 'second-upgrade', 'settings'])

@@ -1,6 +1,7 @@
 /** A check passes only if something was tested, and never blames the manifests for its own actions. */
 import { describe, expect, test } from 'vitest'
 import { EXPERIMENT_NAMES, resolveCheckSettings } from '#runtime/cluster/config/check-settings'
+import { LINT_RULES } from '#runtime/lint/index'
 import { getCauseKey } from '#runtime/manifest-check/change/compare-with-base'
 import { ManifestCheck } from '#runtime/manifest-check/check-manifests'
 import { buildManifestReport, judgeFinding } from '#runtime/manifest-check/report'
@@ -48,13 +49,12 @@ test('every cause has an input in which it appears, and one in which it does not
   inChanges.push('longer-outage')
   // See rules.test.ts and jobs-and-budgets.test.ts.
   const others = ['rollout-exceeds-budget', 'no-dependents', 'scale-limit', 'lost-capacity', 'scaled-to-zero']
-  // See routes.test.ts, typos.test.ts and upgrade.test.ts.
+  // See routes.test.ts and upgrade.test.ts.
   others.push('denied-route', 'unreachable-route', 'deleted-workload')
-  others.push('broken-reference', 'misspelt-name', 'unmatched-selector')
-  // See delivery.test.ts, sync-waves.test.ts and apply-method.test.ts.
-  others.push('ignored-image', 'leftover-hook', 'sync-blocked', 'dropped-port')
-  // See inconsistencies.test.ts and databases.test.ts.
-  others.push('port-variable', 'untagged-image', 'unmounted-volume', 'missing-role', 'wrong-password')
+  // See sync-waves.test.ts and apply-method.test.ts.
+  others.push('sync-blocked', 'dropped-port')
+  // See inconsistencies.test.ts, and test/unit/runtime/lint.
+  others.push('missing-role', ...Object.values(LINT_RULES).flatMap((rules) => rules.map(({ id }) => id)))
   expect(new Set([...covered, ...inUpgrades, ...inChanges, ...others])).toEqual(new Set(FINDING_CAUSES))
 })
 

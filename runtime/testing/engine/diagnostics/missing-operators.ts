@@ -15,8 +15,8 @@ import { hasControllerForCrd } from '#runtime/cluster-state/queries/assumptions'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import { hasStatus, listUnrunWorkloads } from '#runtime/cluster-state/queries/unrun-workloads'
 import { findBlockingExit, listBlockingContainers } from '#runtime/cluster-state/queries/workloads'
-import { isNamedAfter } from '#runtime/cluster-state/references/suppliers'
 import { OPERATOR_ADDRESS } from '#runtime/faults/senders'
+import { isNamedAfter } from '#runtime/lint/references/suppliers'
 import type { Diagnostic } from '../verdict.ts'
 
 /** What a failure is about. */

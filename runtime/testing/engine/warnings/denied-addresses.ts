@@ -22,7 +22,7 @@ import {
   OPEN_DEFAULT,
 } from '#runtime/cluster-state/queries/dependencies'
 import type { ObjectReader } from '#runtime/cluster-state/queries/object-reader'
-import { findPodHostname } from '#runtime/cluster-state/references/hosts'
+import { findPodHostname } from '#runtime/lint/references/hosts'
 
 export type ServiceDependency = Dependency & { readonly service: Service }
 

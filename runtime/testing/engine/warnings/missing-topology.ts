@@ -6,11 +6,11 @@
 
 import { groupBy } from '#actor-model/base/collections'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
-import { listSharedClaims } from '#runtime/cluster-state/queries/shared-claims'
 import { listRulesWithoutLabel } from '#runtime/cluster-state/queries/topology-rules'
-import { listPodTemplates } from '#runtime/cluster-state/references/rule'
 import { flattenManifestLists, getNodesFromClusterDump } from '#runtime/cluster-state/topology/dump'
+import { listPodTemplates } from '#runtime/lint/references/reference'
 import type { Monitor, RunContext } from '../run-context.ts'
+import { listSharedClaims } from './shared-claims.ts'
 
 /** The labels that the option `zones` gives to each node. */
 const ZONE_LABELS = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region']
