@@ -63,3 +63,8 @@ export function rankMatch(match: HttpRouteMatch): number[] {
     listItems(match.queryParams).length,
   ]
 }
+
+export const listHttpRouteServiceKeys = (route: HttpRoute): string[] =>
+  listRules(route)
+    .flatMap(({ backendRefs }) => listItems(backendRefs))
+    .map(({ name, namespace = route.metadata.namespace }) => `${namespace}/${name}`)

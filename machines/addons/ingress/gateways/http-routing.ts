@@ -11,6 +11,7 @@ import { recognizeGatewayController } from '../controllers/recognition.ts'
 import { applyHttpRouteRetries } from '../controllers/retries.ts'
 import type { RouteController } from '../controllers/route-controller.ts'
 import { getCreationTime } from '../ingresses/order.ts'
+import { memoizeByRoute } from '../memoize-by-route.ts'
 import type { RoutedRequest } from '../request.ts'
 import {
   type BackendRef,
@@ -33,7 +34,14 @@ import {
   resolveBackend,
   resolveParents,
 } from './gateway-api.ts'
-import { listMatches, listRules, matchesRequest, rankMatch, unanchorRegexes } from './http-matches.ts'
+import {
+  listHttpRouteServiceKeys,
+  listMatches,
+  listRules,
+  matchesRequest,
+  rankMatch,
+  unanchorRegexes,
+} from './http-matches.ts'
 import { hasListenerSetExisted, isGatewayOrClassDeleted } from './known-gateways.ts'
 import { findMoreSpecificListener, listMergedListeners, rankHostname, selectListeners } from './listeners.ts'
 import { applyRuleTimeouts } from './timeouts.ts'
@@ -174,11 +182,16 @@ function toRuleMatches(caches: InformerCaches, route: HttpRoute, parent: Resolve
   })
 }
 
+const recallRuleMatches = memoizeByRoute(
+  (caches, route: HttpRoute) => listParents(caches, route).flatMap((parent) => toRuleMatches(caches, route, parent)),
+  listHttpRouteServiceKeys,
+)
+
 /** In the order that breaks ties: by the age of the route, by its `namespace/name`, and by the position of the rule. */
 export const listRuleMatches = memoizeByIdentity((caches: InformerCaches): readonly RuleMatch[] =>
   (caches[HTTP_ROUTES]?.objects.values() ?? [])
     .toSorted((a, b) => getCreationTime(a) - getCreationTime(b))
-    .flatMap((route) => listParents(caches, route).flatMap((parent) => toRuleMatches(caches, route, parent))),
+    .flatMap((route) => recallRuleMatches(caches, route)),
 )
 
 export const listHttpRouteBackends = (caches: InformerCaches): Backend[] =>

@@ -7,6 +7,7 @@ import type { RouteController } from '../controllers/route-controller.ts'
 import type { Consequence } from '../controllers/routing-rules.ts'
 import type { PathMatcher } from './paths.ts'
 
+export const INGRESSES = 'ingresses.networking.k8s.io'
 export type Ingress = ApiObject & Pick<networking.Ingress, 'spec' | 'status'>
 
 export const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'

@@ -1,4 +1,5 @@
 /** Sorts the rules of Ingresses so that the first one that matches a request is the one that its controller chooses. */
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import type { RuleOrder } from '../controllers/routing-rules.ts'
 import type { IngressRoute } from './ingress-route.ts'
@@ -8,8 +9,9 @@ type Comparison = (a: IngressRoute, b: IngressRoute) => number
 
 export const ALB_GROUP_ORDER = 'alb.ingress.kubernetes.io/group.order'
 
-export const getCreationTime = ({ metadata }: ApiObject): number =>
-  Number(metadata.creationTimestamp?.replace(/\D/g, '') ?? 0)
+export const getCreationTime = memoizeByIdentity(({ metadata }: ApiObject): number =>
+  Number(metadata.creationTimestamp?.replace(/\D/g, '') ?? 0),
+)
 
 const compareText = (a: string, b: string): number => Number(a > b) - Number(a < b)
 const highestFirst =

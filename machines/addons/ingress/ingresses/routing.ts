@@ -14,16 +14,23 @@ import { INGRESS_CLASSES, isKnownIngressNginx, recognizeIngressController } from
 import { applyIngressRetries } from '../controllers/retries.ts'
 import type { RouteController } from '../controllers/route-controller.ts'
 import { createCacheLister, matchesHostname } from '../gateways/gateway-api.ts'
+import { memoizeByRoute } from '../memoize-by-route.ts'
 import { applyRewriteTarget, isSupportedRewriteTarget } from '../proxy/rewrites.ts'
 import { listObjectsOfKind } from '../unmodelled/custom-kinds.ts'
-import { getClassName, type Ingress, type IngressRoute, type IngressRule, isActive } from './ingress-route.ts'
+import {
+  getClassName,
+  INGRESSES,
+  type Ingress,
+  type IngressRoute,
+  type IngressRule,
+  isActive,
+} from './ingress-route.ts'
 import { sortRoutes } from './order.ts'
 import { matchesPath, type PathMatcher, readPath, toNginxPattern } from './paths.ts'
 import { findRefusal, spreadBlockingRefusals } from './refusals.ts'
 
 export { INGRESS_CLASSES } from '../controllers/recognition.ts'
-export const INGRESSES = 'ingresses.networking.k8s.io'
-export type { Ingress }
+export { INGRESSES, type Ingress }
 
 export const listIngresses = (caches: InformerCaches) =>
   (caches[INGRESSES]?.objects.values() ?? []) as readonly Ingress[]
@@ -37,6 +44,9 @@ export function listIngressBackends({ spec }: Ingress): networking.IngressServic
   const paths = spec?.rules?.flatMap(({ http }) => http?.paths ?? []) ?? []
   return [spec?.defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((each) => getServiceBackend(each) ?? [])
 }
+
+export const listIngressServiceKeys = (ingress: Ingress): string[] =>
+  listIngressBackends(ingress).map(({ name }) => `${ingress.metadata.namespace}/${name}`)
 
 /** Like `serviceEndpoints` of ingress-nginx, this accepts the `targetPort` of a port as well as its number or name. */
 export function isIngressBackendPort(
@@ -176,9 +186,11 @@ export function rewriteIngressPath({ path, rewriteTarget = '' }: IngressRoute, r
   return applyRewriteTarget(requested, toNginxPattern(path), rewriteTarget)
 }
 
+const recallRoutes = memoizeByRoute(toRoutes, listIngressServiceKeys)
+
 /** Lists the rules of all Ingresses, also those that their controllers refuse. */
 export const listIngressRoutes = memoizeByIdentity((caches: InformerCaches): readonly IngressRoute[] => {
-  const routes = listIngresses(caches).flatMap((ingress) => toRoutes(caches, ingress))
+  const routes = listIngresses(caches).flatMap((ingress) => recallRoutes(caches, ingress))
   return spreadBlockingRefusals(adaptIngressRoutes(routes))
 })
 

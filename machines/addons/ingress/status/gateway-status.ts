@@ -5,6 +5,7 @@
  * it. So it signs the message of each condition, and never changes what another controller has written. The status is a
  * function of the caches, so all replicas compute the same one and need no leader.
  */
+
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import type { Schema } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
@@ -35,8 +36,10 @@ import {
   type ParentRef,
   resolveParents,
 } from '../gateways/gateway-api.ts'
+import { listHttpRouteServiceKeys } from '../gateways/http-matches.ts'
 import { isGatewayOrClassDeleted } from '../gateways/known-gateways.ts'
 import { listMergedListeners } from '../gateways/listeners.ts'
+import { memoizeByRoute } from '../memoize-by-route.ts'
 import {
   judgeGateway,
   judgeListener,
@@ -94,6 +97,8 @@ interface Sync {
   readonly schema: Schema | undefined
 }
 
+type RouteSync = Pick<Sync, 'caches' | 'at' | 'generation'>
+
 /** Each function returns the status that an object should have, which is `previous` if it is to be left alone. */
 const STATUS_BUILDERS: Readonly<Record<string, (sync: Sync, object: ApiObject, previous: Status) => Status>> = {
   [GATEWAY_CLASSES]: buildClassStatus,
@@ -124,7 +129,8 @@ export function listGatewayStatusUpdates(
     return createCacheLister(caches)(resource).flatMap((object): StatusUpdate[] => {
       const version = crd?.spec.versions.find(({ name }) => object.apiVersion === `${GROUP}/${name}`)
       if (version === undefined || prunesStatus(version.schema?.openAPIV3Schema)) return []
-      const previous = (object as { readonly status?: Status }).status ?? {}
+      if (resource === HTTP_ROUTES && hasCurrentStatus(caches, object)) return []
+      const previous = getStatus(object)
       const { generation = 1 } = object.metadata
       const sync = { caches, getAddresses, at, generation, schema: version.schema?.openAPIV3Schema?.properties?.status }
       const status = buildStatus(sync, object, previous)
@@ -137,6 +143,14 @@ export function listGatewayStatusUpdates(
   })
 }
 
+const getStatus = (object: ApiObject): Status => (object as { readonly status?: Status }).status ?? {}
+
+/** The time does not affect the answer. */
+const hasCurrentStatus = memoizeByRoute((caches, route: HttpRoute) => {
+  const { generation = 1 } = route.metadata
+  return deepEqual(buildRouteStatus({ caches, at: 0, generation }, route, getStatus(route)), getStatus(route))
+}, listHttpRouteServiceKeys)
+
 /** Whether a hand-written CRD would drop the status, so that the write would be repeated for ever. */
 function prunesStatus(root: Schema | undefined): boolean {
   const status = root?.properties?.status
@@ -145,7 +159,11 @@ function prunesStatus(root: Schema | undefined): boolean {
 }
 
 /** Replaces the conditions of the verdicts' types. As in `meta.SetStatusCondition`, only a new status gets a new time. */
-function setConditions(sync: Sync, previous: WithConditions | undefined, verdicts: readonly Verdict[]): Condition[] {
+function setConditions(
+  sync: RouteSync,
+  previous: WithConditions | undefined,
+  verdicts: readonly Verdict[],
+): Condition[] {
   const conditions = [...listItems(previous?.conditions)]
   for (const verdict of verdicts) {
     const index = conditions.findIndex(({ type }) => type === verdict.type)
@@ -265,12 +283,14 @@ function assessListeners(sync: Sync, owner: Gateway | ListenerSet, previous: Sta
   return { listeners, verdicts }
 }
 
+const recallParents = memoizeByRoute((caches, route: HttpRoute) => resolveParents(createCacheLister(caches), route))
+
 /** Lists, for each route of any kind, the names of the listeners that have accepted it. */
 function listAttachments(caches: InformerCaches, owner: Gateway | ListenerSet): string[][] {
   const list = createCacheLister(caches)
   const routes: HttpRoute[] = [HTTP_ROUTES, ...OTHER_ROUTES].flatMap((resource) => list(resource))
   return routes.map((route) =>
-    resolveParents(list, route)
+    recallParents(caches, route)
       .flatMap((parent) => {
         const named = parent.listenerSet ?? findGateway(caches, parent.gateway)
         return parent.status === 'accepted' && named === owner ? parent.listeners : []
@@ -298,7 +318,7 @@ function buildListenerSetStatus(sync: Sync, set: ListenerSet, previous: Status):
 }
 
 /** Each controller has entries of its own in `parents`. A Gateway that does not exist has no controller to write one. */
-function buildRouteStatus(sync: Sync, route: HttpRoute, previous: Status): Status {
+function buildRouteStatus(sync: RouteSync, route: HttpRoute, previous: Status): Status {
   const { caches } = sync
   const list = createCacheLister(caches)
   const entries = listItems(previous.parents)

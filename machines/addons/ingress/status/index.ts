@@ -2,6 +2,7 @@
  * Finds the routes and Gateways whose status is out of date. Each gets the address of the proxy's Service
  * (`--publish-service`), or that of the load balancer if its controller is a cloud's.
  */
+
 import { formatObjectId, recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { deepEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
@@ -9,8 +10,9 @@ import type { InformerCaches } from '#protocol/cache'
 import { APPLICATION_LOAD_BALANCER_IP } from '#protocol/router'
 import { recognizeIngressController } from '../controllers/recognition.ts'
 import { createCacheLister, GATEWAYS } from '../gateways/gateway-api.ts'
-import { INGRESSES, listIngresses, listIngressRoutes } from '../ingresses/routing.ts'
+import { INGRESSES, type Ingress, listIngresses, listIngressRoutes } from '../ingresses/routing.ts'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '../manifests.ts'
+import { memoizeByRoute } from '../memoize-by-route.ts'
 import { type GetAddresses, listGatewayStatusUpdates, type StatusUpdate } from './gateway-status.ts'
 
 /** @param at The time of new transitions, in ms since the epoch. */
@@ -30,11 +32,15 @@ export function listStatusUpdates(caches: InformerCaches, at: number): readonly 
 /** The controller asks this after every request. The time does not affect the answer. */
 export const hasOutdatedStatus = memoizeByIdentity((caches: InformerCaches) => listStatusUpdates(caches, 0).length > 0)
 
+const recallController = memoizeByRoute((caches, ingress: Ingress) =>
+  recognizeIngressController(createCacheLister(caches), ingress),
+)
+
 function listIngressStatusUpdates(caches: InformerCaches, getAddresses: GetAddresses): StatusUpdate[] {
   const ownAddresses = [[], getAddresses({ isCloudLoadBalancer: false }), getAddresses({ isCloudLoadBalancer: true })]
   const blocked = listIngressRoutes(caches).filter(({ refusal }) => refusal?.consequence === 'blocks-ingress')
   return listIngresses(caches).flatMap((ingress): StatusUpdate[] => {
-    const controller = recognizeIngressController(createCacheLister(caches), ingress)
+    const controller = recallController(caches, ingress)
     const wanted = blocked.some((route) => route.ingress === ingress) ? [] : getAddresses(controller)
     const current = ingress.status?.loadBalancer?.ingress ?? []
     if (deepEqual(current, wanted)) return []

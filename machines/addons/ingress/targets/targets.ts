@@ -67,8 +67,10 @@ export interface TargetTable {
 }
 
 /** An HTTPRoute may have the Gateways of two controllers, and Services of the same name in two namespaces. */
-const getGroupKey = ({ description, service, controller, hasNodeTargets }: Backend): string =>
-  `${description} (${service}, ${controller.id}${hasNodeTargets ? ', nodes' : ''})`
+const getGroupKey = memoizeByIdentity(
+  ({ description, service, controller, hasNodeTargets }: Backend): string =>
+    `${description} (${service}, ${controller.id}${hasNodeTargets ? ', nodes' : ''})`,
+)
 
 /** A new pod may get the address of a pod that is still being removed. */
 const isSameEndpoint = (a: Endpoint, b: Endpoint): boolean =>
@@ -84,6 +86,13 @@ export const listBackends = memoizeByIdentity((caches: InformerCaches): readonly
   ...listIngressRoutes(caches),
   ...listHttpRouteBackends(caches),
 ])
+
+/** Rules with the same backend share a group, which follows the first of them. */
+const indexBackends = memoizeByIdentity((caches: InformerCaches): ReadonlyMap<string, Backend> => {
+  const backends = new Map<string, Backend>()
+  for (const backend of listBackends(caches)) backends.getOrInsert(getGroupKey(backend), backend)
+  return backends
+})
 
 const followsTargets = (controller: RouteController): boolean => hasDelay(controller) || controller.isCloudLoadBalancer
 
@@ -136,10 +145,23 @@ function isAwaitingFirstPod(caches: InformerCaches, backend: Backend): boolean {
   return endpoints.every(({ conditions }) => conditions?.ready === false)
 }
 
-/** Starts an actor for each new endpoint, and tells the others whether their endpoints are still ready. */
-export function syncTargets(table: TargetTable): ActionResult<TargetTable> {
+/** What each group was last synced with. Syncing it with the same objects again would change nothing. */
+const syncedInputs = new WeakMap<TargetGroup, { readonly backend: Backend; readonly pods: InformerCaches['pods'] }>()
+
+function isSynced(caches: InformerCaches, backend: Backend, group: TargetGroup): boolean {
+  const inputs = syncedInputs.get(group)
+  const readsPods = backend.controller.isCloudLoadBalancer || group.initialPods === undefined
+  return inputs?.backend === backend && (!readsPods || inputs.pods === caches.pods)
+}
+
+/**
+ * Starts an actor for each new endpoint, and tells the others whether their endpoints are still ready.
+ *
+ * @param changedKey Names the only group that can be out of date, if the caches are those of the last sync.
+ */
+export function syncTargets(table: TargetTable, changedKey?: string): ActionResult<TargetTable> {
   const { caches } = table
-  let targetGroups: TargetTable['targetGroups'] = SortedMap.of()
+  let { targetGroups } = table
   let { lastTargetId } = table
   const effects: Effect[] = []
 
@@ -224,15 +246,26 @@ export function syncTargets(table: TargetTable): ActionResult<TargetTable> {
     }
   }
 
-  for (const backend of listBackends(caches)) {
-    const key = getGroupKey(backend)
-    if (!hasTargetActors(table, backend) || targetGroups.get(key) !== undefined) continue
-    const previous = table.targetGroups.get(key)
-    if (previous === undefined && isAwaitingFirstPod(caches, backend)) continue
-    targetGroups = targetGroups.set(key, syncGroup(backend, previous ?? { targets: [] }))
+  const backends = indexBackends(caches)
+  function findBackend(key: string): Backend | undefined {
+    const backend = backends.get(key)
+    return backend && hasTargetActors(table, backend) ? backend : undefined
   }
-  for (const [key, { targets }] of table.targetGroups.entries())
-    if (targetGroups.get(key) === undefined) stopTargets(targets)
+  for (const key of changedKey === undefined ? backends.keys() : [changedKey]) {
+    const backend = findBackend(key)
+    if (backend === undefined) continue
+    const previous = targetGroups.get(key)
+    if (previous === undefined ? isAwaitingFirstPod(caches, backend) : isSynced(caches, backend, previous)) continue
+    const group = syncGroup(backend, previous ?? { targets: [] })
+    syncedInputs.set(group, { backend, pods: caches.pods })
+    targetGroups = targetGroups.set(key, group)
+  }
+  if (changedKey === undefined)
+    table.targetGroups.forEach(({ targets }, key) => {
+      if (findBackend(key) !== undefined) return
+      stopTargets(targets)
+      targetGroups = targetGroups.delete(key)
+    })
   return [{ targetGroups, lastTargetId }, effects]
 }
 

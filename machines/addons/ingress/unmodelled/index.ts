@@ -22,12 +22,12 @@ import {
   HTTP_ROUTES,
   type HttpRoute,
   LISTENER_SET_RESOURCES,
-  listItems,
   resolveParents,
 } from '../gateways/gateway-api.ts'
-import { listRules } from '../gateways/http-matches.ts'
+import { listHttpRouteServiceKeys } from '../gateways/http-matches.ts'
 import { getClassName } from '../ingresses/ingress-route.ts'
-import { INGRESSES, type Ingress, listIngressBackends } from '../ingresses/routing.ts'
+import { INGRESSES, type Ingress, listIngressServiceKeys } from '../ingresses/routing.ts'
+import { memoizeByRoute } from '../memoize-by-route.ts'
 import { listAnnotationGaps } from './annotations.ts'
 import { findKindOfResource, POLICY_KINDS, REFERENCED_KINDS } from './custom-kinds.ts'
 import { type FieldGap, type FieldRule, listFieldGaps } from './field-rules.ts'
@@ -118,8 +118,11 @@ const listRoutes = (caches: InformerCaches): Route[] =>
     createCacheLister(caches)(resource).map((object) => toRoute(caches, resource, object)),
   )
 
+const recallIngress = memoizeByRoute(fromIngress, listIngressServiceKeys)
+const recallHttpRoute = memoizeByRoute(fromHttpRoute, listHttpRouteServiceKeys)
+
 const toRoute = (caches: InformerCaches, resource: string, object: ApiObject): Route =>
-  resource === INGRESSES ? fromIngress(caches, object) : fromHttpRoute(caches, object)
+  resource === INGRESSES ? recallIngress(caches, object) : recallHttpRoute(caches, object)
 
 const findSources = (caches: InformerCaches, kind: string, resource: string, keys: readonly string[]): Source[] =>
   [...new Set(keys)].flatMap((key) => {
@@ -128,9 +131,8 @@ const findSources = (caches: InformerCaches, kind: string, resource: string, key
   })
 
 function fromIngress(caches: InformerCaches, ingress: Ingress): Route {
-  const { metadata, spec } = ingress
+  const { spec } = ingress
   const className = getClassName(ingress)
-  const services = listIngressBackends(ingress).map(({ name }) => `${metadata.namespace}/${name}`)
   const classField = spec?.ingressClassName
     ? 'spec.ingressClassName'
     : 'metadata.annotations[kubernetes.io/ingress.class]'
@@ -142,7 +144,7 @@ function fromIngress(caches: InformerCaches, ingress: Ingress): Route {
     sources: [
       ['Ingress', ingress],
       ...findSources(caches, 'IngressClass', INGRESS_CLASSES, [className ?? '']),
-      ...findSources(caches, 'Service', 'services', services),
+      ...findSources(caches, 'Service', 'services', listIngressServiceKeys(ingress)),
     ],
     gaps: [...tlsGaps, ...listClassGaps(classField, className)],
   }
@@ -150,15 +152,12 @@ function fromIngress(caches: InformerCaches, ingress: Ingress): Route {
 
 function fromHttpRoute(caches: InformerCaches, route: HttpRoute): Route {
   const list = createCacheLister(caches)
-  const services = listRules(route)
-    .flatMap(({ backendRefs }) => listItems(backendRefs))
-    .map(({ name, namespace = route.metadata.namespace }) => `${namespace}/${name}`)
   const controllers = resolveParents(list, route).map(({ gateway }) => recognizeGatewayController(list, gateway))
   return {
     kind: 'HTTPRoute',
     object: route,
     controllers,
-    sources: [['HTTPRoute', route], ...findSources(caches, 'Service', 'services', services)],
+    sources: [['HTTPRoute', route], ...findSources(caches, 'Service', 'services', listHttpRouteServiceKeys(route))],
     gaps: [
       ...listSpecGaps(GATEWAY_API_FIELDS[HTTP_ROUTES] as FieldRule, route),
       ...listHooks(controllers).flatMap(({ listHttpRouteGaps }) => listHttpRouteGaps?.(route) ?? []),
@@ -177,7 +176,12 @@ const isForCloudProvider = ({ field }: FieldGap): boolean =>
 const isControllerKnown = (caches: InformerCaches): boolean =>
   caches[INGRESS_CLASSES] !== undefined && caches.namespaces !== undefined
 
-function listRouteGaps(caches: InformerCaches, route: Route): SimulationGapOccurrence[] {
+/** A change of one Service reports all routes again. `toRoute` returns the same object while nothing concerns it. */
+const gapsByRoute = new WeakMap<Route, readonly SimulationGapOccurrence[]>()
+const listRouteGaps = (caches: InformerCaches, route: Route) =>
+  gapsByRoute.getOrInsertComputed(route, () => findRouteGaps(caches, route))
+
+function findRouteGaps(caches: InformerCaches, route: Route): SimulationGapOccurrence[] {
   const annotationGaps = route.sources.flatMap(([kind, object]) => {
     const gaps = listAnnotationGaps(object).filter((gap) => kind !== 'Service' || !isForCloudProvider(gap))
     return locate(kind, object, gaps)
