@@ -12,7 +12,7 @@ import type { ApiObject, Service } from '#protocol/objects'
 const NONE: readonly never[] = []
 const concat = <T>(a: readonly T[], b: readonly T[]): readonly T[] => {
   if (a.length === 0) return b
-  return b.length === 0 ? a : [...a, ...b]
+  return b.length === 0 ? a : a.concat(b)
 }
 
 /** Caches one fold per selector object. A selector is an immutable part of its Service and has the same lifetime. */

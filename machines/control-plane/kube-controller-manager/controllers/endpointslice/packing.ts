@@ -1,6 +1,7 @@
 /** Packs endpoints into slices of at most 100 while minimizing writes (`reconcileByPortMapping` in reconciler.go). */
 
 import { compareStrings } from '#base/collections/compare'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { areEndpointDetailsEqual, getEndpointIdentity, type SliceEndpoint } from './endpoint.ts'
 import type { EndpointSliceDraft } from './slice.ts'
 
@@ -16,32 +17,44 @@ export interface DesiredSliceLabels {
   readonly isUpToDate: (slice: EndpointSliceDraft) => boolean
   readonly labels: Record<string, string>
 }
+export interface DesiredEndpoint {
+  readonly endpoint: SliceEndpoint
+  /** True only during the packing of its ports, until a slice has it. A new Set for each sync costs far more. */
+  isMissing: boolean
+}
+export interface DesiredEndpoints {
+  /** All endpoints that have one set of ports. */
+  readonly endpoints: readonly DesiredEndpoint[]
+  /** These and maybe others, by `getEndpointIdentity`. */
+  readonly byIdentity: ReadonlyMap<string, DesiredEndpoint>
+}
 
 /**
  * Computes the slice changes for one set of ports.
  *
  * @param existing The slices that have these ports.
- * @param desired All endpoints that have these ports.
  * @param emptySlice The template for new slices.
  */
 export function packEndpointsIntoSlices(
   existing: readonly EndpointSliceDraft[],
-  desired: readonly SliceEndpoint[],
+  desired: DesiredEndpoints,
   emptySlice: EndpointSliceDraft,
   labelling: DesiredSliceLabels,
 ): EndpointSliceChanges {
-  const missing = new Map(desired.map((endpoint) => [getEndpointIdentity(endpoint), endpoint]))
+  for (const each of desired.endpoints) each.isMissing = true
   const changed: EndpointSliceDraft[] = []
   const unchanged: EndpointSliceDraft[] = []
   const remove: EndpointSliceDraft[] = []
   for (const slice of existing) {
-    const [retained, hasChanged] = retainEndpoints(slice, missing)
+    const [retained, hasChanged] = retainEndpoints(slice, desired)
     if (hasChanged && retained.length === 0) remove.push(slice)
     else if (hasChanged || !labelling.isUpToDate(slice))
       changed.push(withLabelsAndEndpoints(slice, retained, labelling))
     else unchanged.push(slice)
   }
-  const unassigned = [...missing.values()]
+  const missing = desired.endpoints.filter(({ isMissing }) => isMissing)
+  for (const each of missing) each.isMissing = false
+  const unassigned = missing.map(({ endpoint }) => endpoint)
   const update = fillFullestFirst(changed, unassigned)
   const create: EndpointSliceDraft[] = []
   while (unassigned.length > 0) {
@@ -56,23 +69,25 @@ export function packEndpointsIntoSlices(
   return { create, update, remove }
 }
 
+const listIdentities = memoizeByIdentity((endpoints: readonly SliceEndpoint[]) => endpoints.map(getEndpointIdentity))
+
 /**
- * Returns the current version of the endpoints that stay in a slice, and whether the slice changed. Removes them from
- * `missing`.
+ * Returns the current version of the endpoints that stay in a slice, and whether the slice changed. They are then no
+ * longer missing.
  */
 function retainEndpoints(
   { endpoints }: EndpointSliceDraft,
-  missing: Map<string, SliceEndpoint>,
+  { byIdentity }: DesiredEndpoints,
 ): readonly [retained: readonly SliceEndpoint[], hasChanged: boolean] {
   const retained: SliceEndpoint[] = []
   let hasChanged = false
-  for (const endpoint of endpoints) {
-    const identity = getEndpointIdentity(endpoint)
-    const current = missing.get(identity)
-    if (current === undefined) continue
-    missing.delete(identity)
-    retained.push(current)
-    if (!areEndpointDetailsEqual(current, endpoint)) hasChanged = true
+  const identities = listIdentities(endpoints)
+  for (let i = 0; i < identities.length; i++) {
+    const current = byIdentity.get(identities[i] as string)
+    if (!current?.isMissing) continue
+    current.isMissing = false
+    retained.push(current.endpoint)
+    if (!areEndpointDetailsEqual(current.endpoint, endpoints[i] as SliceEndpoint)) hasChanged = true
   }
   return [retained, hasChanged || retained.length !== endpoints.length]
 }
