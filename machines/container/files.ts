@@ -140,7 +140,7 @@ export function isOnNodeDisk(fileSystem: ContainerFileSystem, path: string): boo
 
 /** Directories assumed to exist in every image. */
 export const STANDARD_DIRECTORIES: ReadonlySet<string> = new Set(
-  '/bin /dev /etc /home /proc /root /run /sbin /sys /tmp /usr /var /var/log /var/run /usr/bin'.split(' '),
+  '/bin /dev /etc /home /proc /root /run /sbin /sys /tmp /usr /var /var/log /var/run /var/tmp /usr/bin'.split(' '),
 )
 
 /** Writes or deletes a file. Returns the new file system and, if the path is on a volume, the change to that volume. */

@@ -24,7 +24,7 @@ import {
   withContainerFile,
 } from '../files.ts'
 import type { FileWrite } from '../shell/process.ts'
-import { isUnknownFile } from '../shell/unknown-files.ts'
+import { isUnknownProgramFile } from '../shell/unknown-files.ts'
 import { findSkippedWrite } from '../volume-marks.ts'
 
 const findEntry = (fileSystem: ContainerFileSystem, path: string): FileEntry | undefined =>
@@ -100,7 +100,7 @@ export function openProgramFiles(initial: ContainerFileSystem, isDiskFull = fals
       return file && isContentKnown(file) ? readContent(file, position, length) : undefined
     },
     reportMissing(path) {
-      if (isUnknownFile({ files: current, hasOtherPrograms: true }, path)) unknownPaths.push(path)
+      if (isUnknownProgramFile({ files: current, hasOtherPrograms: true }, path)) unknownPaths.push(path)
     },
     change(path, change, atMs) {
       if (findFileWriteError(current, path) === 'Read-only file system') return 'EROFS'

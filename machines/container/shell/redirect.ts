@@ -21,8 +21,9 @@ import {
 import { reportStaleRead } from './skipped-writes.ts'
 import { connectSocket, SOCKET_PATH, type SocketConnection } from './sockets.ts'
 import type { ShellRedirect } from './syntax.ts'
-import { checkFileWrite, findCreationError, rejectUnknownFile } from './unknown-files.ts'
+import { rejectUnknownFile } from './unknown-files.ts'
 import { withEntry } from './variables.ts'
+import { checkFileWrite, findCreationError } from './write-access.ts'
 
 interface ExpandedRedirect extends Omit<ShellRedirect, 'word'> {
   readonly target: string

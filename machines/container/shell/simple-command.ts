@@ -168,7 +168,7 @@ export function resumeNetworkCommand(
   const frame = process.frames.at(-1)
   if (deadline !== undefined && run.now >= deadline.at) expireDeadline(run, process)
   else if (frame?.is === 'expanding' && frame.connections !== undefined)
-    process.frames = process.frames.with(-1, { ...frame, connections: [...frame.connections, result] })
+    process.frames = [...process.frames.slice(0, -1), { ...frame, connections: [...frame.connections, result] }]
   else invokeCommand({ run, process, argv, results: [...results, result] })
 }
 

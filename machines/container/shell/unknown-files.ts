@@ -1,32 +1,47 @@
 /** Files that the simulator lacks but the real container may have, from its image or from an unknown program. */
-import {
-  findFileWriteError,
-  findMountForPath,
-  getFileEntry,
-  markContentUnknown,
-  UNKNOWN_CONTENT_KEY,
-} from '../files.ts'
+import { findMountForPath, getFileEntry, markContentUnknown, UNKNOWN_CONTENT_KEY } from '../files.ts'
+import { findDirectoryOwners } from '../images/busybox.ts'
 import { UnsupportedScriptError } from './limits.ts'
-import { lacksSpace, NO_SPACE, recordShellSimulationGap, type ShellProcess, type ShellRunContext } from './process.ts'
-import { resolveUser } from './user.ts'
+import { recordShellSimulationGap, type ShellProcess, type ShellRunContext } from './process.ts'
 
-const WORLD_WRITABLE = /^(?:\/var)?\/tmp(?:\/|$)|^\/dev\//
 const INITIALLY_EMPTY = /^(?:\/var)?\/(?:tmp|run)\/|^\/dev\/shm\//
 const IN_EVERY_IMAGE =
   /^\/(?:proc|sys)\/|^\/etc\/(?:passwd|group|os-release)$|^\/bin\/(?:sh|busybox)$|^\/dev\/(?:zero|u?random)$/
+/** What the packages of a Linux distribution fill. */
+const IN_PACKAGES = /^\/(?:etc|lib\w*|usr|var\/(?:cache|lib|spool))\//
+/** The directories of the Filesystem Hierarchy Standard that not every image has. */
+const DISTRIBUTION_DIRECTORY =
+  /^\/(?:boot|lib\w*|media|mnt|opt|srv|usr\/(?:lib|local|local\/s?bin|sbin|share)|var\/(?:cache|lib|local|lock|mail|opt|spool))$/
+/** Packages create these for their sockets and PID files. */
+const RUNTIME_DIRECTORY = /^(?:\/var)?\/run\/[^/]+$/
 
-/** @param path An absolute path. */
-export function isUnknownFile(
-  { files, hasOtherPrograms }: Pick<ShellRunContext, 'files' | 'hasOtherPrograms'>,
-  path: string,
-): boolean {
+type ImageContext = Pick<ShellRunContext, 'files' | 'hasOtherPrograms'>
+
+function isUnknownPath({ files }: ImageContext, path: string, mayBeInImage: boolean): boolean {
   if (getFileEntry(files, path) !== undefined || files.deletedPaths?.has(path)) return false
   const mount = findMountForPath(files, path)
   // The kubelet's links, such as `..data`, are not modelled.
   if (mount?.ownerGroup !== undefined && path.startsWith(`${mount.path}/..`)) return true
   if ((mount ?? files).files.has(UNKNOWN_CONTENT_KEY)) return true
-  return mount === undefined && (hasOtherPrograms ? !INITIALLY_EMPTY.test(path) : IN_EVERY_IMAGE.test(path))
+  return mount === undefined && mayBeInImage
 }
+
+/** Like `isUnknownFile`, for a program or its data. A base image has none besides its standard tools. */
+export const isUnknownProgramFile = (context: ImageContext, path: string): boolean =>
+  isUnknownPath(context, path, context.hasOtherPrograms ? !INITIALLY_EMPTY.test(path) : IN_EVERY_IMAGE.test(path))
+
+/** Like `isUnknownFile`, but leaves out what the packages of a base image may contain. */
+export function isLikelyDirectory(run: ShellRunContext, path: string): boolean {
+  const directoryOwners = findDirectoryOwners(run.image)
+  const isInBaseImage = directoryOwners === undefined ? DISTRIBUTION_DIRECTORY.test(path) : path in directoryOwners
+  return isUnknownProgramFile(run, path) || isUnknownPath(run, path, isInBaseImage)
+}
+
+const hasPackages = ({ image }: ShellRunContext): boolean => findDirectoryOwners(image) === undefined
+
+/** @param path An absolute path. */
+export const isUnknownFile = (run: ShellRunContext, path: string): boolean =>
+  isLikelyDirectory(run, path) || isUnknownPath(run, path, hasPackages(run) && IN_PACKAGES.test(path))
 
 /** @throws {UnsupportedScriptError} When the file is unknown, because the script's outcome depends on it. */
 export function rejectUnknownFile(run: ShellRunContext, process: ShellProcess, path: string): void {
@@ -44,24 +59,12 @@ export function assumeFileExists(run: ShellRunContext, path: string): boolean {
   return true
 }
 
-/** Like `findFileWriteError`, but assumes that an unknown directory exists, and that the user may write to it. */
-export function checkFileWrite(run: ShellRunContext, path: string): ReturnType<typeof findFileWriteError> {
-  const error = findFileWriteError(run.files, path)
-  if (error !== 'Read-only file system') assumeWritePermission(run, path)
-  return error === 'nonexistent directory' && assumeFileExists(run, path.slice(0, path.lastIndexOf('/')))
-    ? undefined
-    : error
-}
-
-/** Returns the error for creating an entry on a full disk. An entry that exists can still be opened and truncated. */
-export const findCreationError = (run: ShellRunContext, path: string): string | undefined =>
-  lacksSpace(run, path) && getFileEntry(run.files, path) === undefined ? NO_SPACE : undefined
-
-/** Files have no owners here, whereas the directories of an image usually belong to root. */
-export function assumeWritePermission(run: ShellRunContext, path: string): void {
-  const isInImage = findMountForPath(run.files, path) === undefined && !WORLD_WRITABLE.test(path)
-  if (isInImage && resolveUser(run.settings).uid !== 0)
-    recordShellSimulationGap(run, 'process-environment', `a user other than root may write in /${path.split('/')[1]}`)
+/** Like `assumeFileExists`, for the directory in which a command writes. */
+export function assumeDirectoryExists(run: ShellRunContext, path: string): boolean {
+  const isUnknown =
+    isUnknownFile(run, path) || isUnknownPath(run, path, hasPackages(run) && RUNTIME_DIRECTORY.test(path))
+  if (isUnknown) recordShellSimulationGap(run, 'image-file', path)
+  return isUnknown
 }
 
 export function recordUnknownWrites(run: ShellRunContext, path?: string): void {

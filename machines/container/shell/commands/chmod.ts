@@ -1,7 +1,8 @@
 /** Simulates `chmod` for the nine permission bits. */
-import { findFileWriteError, getFileEntry, getFileMode, listDirectory } from '../../files.ts'
+import { getFileEntry, getFileMode, listDirectory } from '../../files.ts'
 import { setContainerFile } from '../process.ts'
-import { assumeFileExists, assumeWritePermission } from '../unknown-files.ts'
+import { assumeFileExists } from '../unknown-files.ts'
+import { findWriteDenial, PERMISSION_DENIED } from '../write-access.ts'
 import { failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, failArgument, refuse } from './tool.ts'
 
@@ -46,9 +47,9 @@ function changeMode(invocation: ShellCommandInvocation, name: string, mode: stri
   const file = getFileEntry(run.files, path)
   if (file === undefined && !assumeFileExists(run, path))
     return failShellCommand(invocation, `${name}: No such file or directory`)
-  if (findFileWriteError(run.files, path) === 'Read-only file system')
-    return failShellCommand(invocation, `${name}: Read-only file system`)
-  assumeWritePermission(run, path)
+  const denial = findWriteDenial(run, path, 'entry')
+  if (denial !== undefined)
+    return failShellCommand(invocation, `${name}: ${denial === PERMISSION_DENIED ? 'Operation not permitted' : denial}`)
   if (file === undefined) return 0
   // An entry for the root directory would be listed as its own child.
   if (path !== '/')

@@ -4,7 +4,6 @@ import {
   createTextFile,
   DIRECTORY_ENTRY,
   type FileEntry,
-  findFileWriteError,
   findMountForPath,
   getFileMode,
   listDirectory,
@@ -12,7 +11,8 @@ import {
 import { forgetDatabases } from '../../stored-passwords.ts'
 import { checkShellLimit } from '../limits.ts'
 import { applyVolumeMarks, lacksSpace, NO_SPACE, recordShellSimulationGap, setContainerFile } from '../process.ts'
-import { assumeFileExists, assumeWritePermission, findCreationError, recordUnknownWrites } from '../unknown-files.ts'
+import { assumeFileExists, isLikelyDirectory, recordUnknownWrites } from '../unknown-files.ts'
+import { findCreationError, findWriteDenial, PERMISSION_DENIED } from '../write-access.ts'
 import { checkMode } from './chmod.ts'
 import { assumeBusyBox, failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
@@ -32,27 +32,20 @@ const forEachName = (names: readonly string[], work: (name: string) => number): 
 
 const endsWithDots = (name: string): boolean => /(?:^|\/)\.\.?\/?$/.test(name)
 
-const isReadOnly = ({ run }: ShellCommandInvocation, path: string): boolean =>
-  findFileWriteError(run.files, path) === 'Read-only file system'
-
 const touch = defineTool({
   options: { noCreate: booleanOption('-c') },
   minOperands: 1,
   run: (invocation) =>
     forEachName(invocation.operands, (name) => {
       if (findFile(invocation, name) !== undefined) {
-        if (!isReadOnly(invocation, resolveCommandPath(invocation, name))) return 0
-        return failShellCommand(invocation, `${name}: Read-only file system`)
+        const denial = findWriteDenial(invocation.run, resolveCommandPath(invocation, name))
+        return denial === undefined ? 0 : failShellCommand(invocation, `${name}: ${denial}`)
       }
       if (invocation.options.noCreate) return 0
       const sink = openOutput(invocation, name)
       return typeof sink === 'string' ? failShellCommand(invocation, `${name}: ${sink}`) : 0
     }),
 })
-
-/** Directories that some base images have and others lack. */
-const OPTIONAL_DIRECTORY =
-  /^\/(?:media|mnt|opt|srv|dev\/shm|usr\/(?:lib|local|local\/\w+|share)|var\/(?:cache|lib|spool|tmp|www))$/
 
 const mkdir = defineTool({
   options: { parents: booleanOption('-p', '--parents'), mode: stringOption('-m') },
@@ -68,11 +61,10 @@ const mkdir = defineTool({
       checkShellLimit('characters in a path', path.length)
       const existing = findFile(invocation, name.replace(/(.)\/$/, '$1'))
       if (existing !== undefined) return parents && existing.kind === 'directory' ? undefined : 'File exists'
-      if (isReadOnly(invocation, path))
-        return parents && assumeFileExists(run, path) ? undefined : 'Read-only file system'
+      const denial = parents ? findWriteDenial(run, path) : undefined
+      if (denial !== undefined) return isLikelyDirectory(run, path) && assumeFileExists(run, path) ? undefined : denial
       const parent = resolveCommandPath(invocation, `${path}/..`)
-      if (findFile(invocation, parent) === undefined && (parents || OPTIONAL_DIRECTORY.test(parent))) {
-        if (!parents) recordShellSimulationGap(run, 'image-directory', parent)
+      if (parents && findFile(invocation, parent) === undefined) {
         const parentError = create(parent, DIRECTORY_ENTRY)
         if (parentError !== undefined) return parentError
       }
@@ -97,8 +89,8 @@ function removeTree(invocation: ShellCommandInvocation, name: string): number {
   if (status > 0) return status
   if (findMountForPath(run.files, path)?.path === path)
     return failShellCommand(invocation, `can't remove '${name}': Device or resource busy`)
-  if (isReadOnly(invocation, path)) return failShellCommand(invocation, `can't remove '${name}': Read-only file system`)
-  assumeWritePermission(run, path)
+  const denial = findWriteDenial(run, path, 'entry')
+  if (denial !== undefined) return failShellCommand(invocation, `can't remove '${name}': ${denial}`)
   setContainerFile(run, path, undefined)
   return 0
 }
@@ -131,7 +123,10 @@ const rm = defineTool({
         return options.force ? 0 : failShellCommand(invocation, `can't remove '${name}': No such file or directory`)
       if (findFile(invocation, name)?.kind === 'directory' && !options.recursive)
         return failShellCommand(invocation, `'${name}' is a directory`)
-      return removeTree(invocation, name)
+      // `rm -f` succeeds if a file that it may not remove is missing, which an unknown one may be.
+      const path = resolveCommandPath(invocation, name)
+      const mayBeMissing = options.force && findFile(invocation, name) === undefined
+      return mayBeMissing && findWriteDenial(invocation.run, path) !== undefined ? 0 : removeTree(invocation, name)
     })
   },
 })
@@ -189,7 +184,8 @@ function copyTree(invocation: ShellCommandInvocation, from: string, to: string, 
   if (existing?.kind === 'file' && options.noClobber) return 0
   if (file && existing && file.kind !== existing.kind)
     return failShellCommand(invocation, `target '${to}' is ${existing.kind === 'file' ? 'not ' : ''}a directory`)
-  if (existing?.kind !== 'directory' || (options.preserve && target !== '/') || isReadOnly(invocation, target)) {
+  const isReadOnly = findWriteDenial(run, target) === 'Read-only file system'
+  if (existing?.kind !== 'directory' || (options.preserve && target !== '/') || isReadOnly) {
     const error = findWriteError(invocation, to)
     if (error !== undefined) return failShellCommand(invocation, `can't create '${to}': ${error}`)
     if (!options.isRename && lacksSpace(run, target)) {
@@ -271,12 +267,15 @@ const mv = defineTool({
       if (hasEntries(invocation, to)) return failShellCommand(invocation, `can't rename '${from}': Directory not empty`)
       if (findMountForPath(run.files, target)?.path === target)
         return failShellCommand(invocation, `can't rename '${from}': Device or resource busy`)
+      const source = resolveCommandPath(invocation, from)
+      const isRename = findMountForPath(run.files, source) === findMountForPath(run.files, target)
+      const denial = findWriteDenial(run, target, 'entry')
+      if (isRename && [denial, findWriteDenial(run, source, 'entry')].includes(PERMISSION_DENIED))
+        return failShellCommand(invocation, `can't rename '${from}': ${PERMISSION_DENIED}`)
       // The target becomes another file, which matters to a `tail` that follows it.
-      if (existing?.kind === 'file' && findFile(invocation, from)?.kind === 'file' && !isReadOnly(invocation, target))
+      if (existing?.kind === 'file' && findFile(invocation, from)?.kind === 'file' && denial === undefined)
         setContainerFile(run, target, undefined)
-      applyVolumeMarks(run, forgetDatabases(run.files, resolveCommandPath(invocation, from)))
-      const sourceMount = findMountForPath(run.files, resolveCommandPath(invocation, from))
-      const isRename = sourceMount === findMountForPath(run.files, target)
+      applyVolumeMarks(run, forgetDatabases(run.files, source))
       return copyTree(invocation, from, to, { preserve: true, isRename }) || removeTree(invocation, from)
     }),
 })

@@ -22,7 +22,7 @@ import {
 } from '../process.ts'
 import type { ShellDialect } from '../syntax.ts'
 import { stubUnsimulatedProgram } from '../unknown.ts'
-import { isUnknownFile } from '../unknown-files.ts'
+import { isUnknownProgramFile } from '../unknown-files.ts'
 import {
   DEFAULT_IFS,
   DEFAULT_PATH,
@@ -210,7 +210,7 @@ export function findInPath(invocation: ShellCommandInvocation, name: string): st
 
 /** Whether a file that the simulator lacks could be part of the real image, or of a volume with unknown content. */
 export function fileMayExist(invocation: ShellCommandInvocation, path: string): boolean {
-  if (isUnknownFile(invocation.run, resolveCommandPath(invocation, path))) return true
+  if (isUnknownProgramFile(invocation.run, resolveCommandPath(invocation, path))) return true
   const mount = findMountForPath(invocation.run.files, resolveCommandPath(invocation, path))
   if (mount === undefined) return invocation.run.hasOtherPrograms
   // The kubelet creates the directories of subPaths, so they do not show that the content is known.

@@ -5,11 +5,11 @@
 import {
   createTextFile,
   DIRECTORY_ENTRY,
-  findFileWriteError,
   getFileEntry,
   getFileMode,
   listDirectory,
   resolveAbsolutePath,
+  STANDARD_DIRECTORIES,
 } from '../../files.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, rejectBinaryFile } from '../limits.ts'
 import {
@@ -21,6 +21,7 @@ import {
   writeToShellOutputSink,
 } from '../process.ts'
 import { assumeFileExists } from '../unknown-files.ts'
+import { findWriteDenial } from '../write-access.ts'
 import {
   failShellCommand,
   handleMissingFile,
@@ -101,8 +102,7 @@ function extractArchive(invocation: ShellCommandInvocation, text: string, direct
     const size = Math.max(0, Number.parseInt(field(124, 12), 8) || 0)
     const path = resolveAbsolutePath(prefix === '' ? name : `${prefix}/${name}`, directory)
     checkShellLimit('characters in a path', path.length)
-    createParentDirectories(run, path)
-    const reason = lacksSpace(run, path) ? NO_SPACE : findFileWriteError(run.files, path)
+    const reason = createParentDirectories(run, path) ?? findExtractionError(run, path)
     const mode = Number.parseInt(field(100, 8), 8) & ~umask
     if (kind === '5' && reason === undefined) setContainerFile(run, path, { ...DIRECTORY_ENTRY, mode })
     else if (reason !== undefined && getFileEntry(run.files, path)?.kind !== 'directory')
@@ -117,13 +117,18 @@ function extractArchive(invocation: ShellCommandInvocation, text: string, direct
   return 0
 }
 
-/** An archive does not have to list the parent directories of its files. */
-function createParentDirectories(run: ShellRunContext, path: string): void {
+const findExtractionError = (run: ShellRunContext, path: string): string | undefined =>
+  lacksSpace(run, path) ? NO_SPACE : findWriteDenial(run, path)
+
+/** An archive does not have to list the parent directories of its files. Returns strerror(3) for a failure. */
+function createParentDirectories(run: ShellRunContext, path: string): string | undefined {
   const parent = path.slice(0, path.lastIndexOf('/'))
-  if (parent === '' || getFileEntry(run.files, parent) !== undefined) return
-  createParentDirectories(run, parent)
-  if (findFileWriteError(run.files, parent) === undefined && !lacksSpace(run, parent))
-    setContainerFile(run, parent, DIRECTORY_ENTRY)
+  if (parent === '' || STANDARD_DIRECTORIES.has(parent)) return undefined
+  const existing = getFileEntry(run.files, parent)
+  if (existing !== undefined) return existing.kind === 'file' ? 'Not a directory' : undefined
+  const error = createParentDirectories(run, parent) ?? findExtractionError(run, parent)
+  if (error === undefined) setContainerFile(run, parent, DIRECTORY_ENTRY)
+  return error
 }
 
 /** Returns the tar entries for a file, or for a directory and its contents. */

@@ -1,9 +1,9 @@
 /** Tools that evaluate their arguments as an expression: `test`, `[` and `expr`. */
 import { compareStrings } from '#base/collections/compare'
-import { findFileWriteError } from '../../files.ts'
 import { InvalidArgumentError } from '../errors.ts'
 import { mayExecute } from '../permissions.ts'
 import { rejectUnknownFile } from '../unknown-files.ts'
+import { findWriteDenial } from '../write-access.ts'
 import {
   assumeBusyBox,
   failShellCommand,
@@ -135,7 +135,7 @@ function evaluateUnary(invocation: ShellCommandInvocation, operator: string, wor
     case '-s':
       return file.kind === 'directory' || file.size > 0
     case '-w':
-      return findFileWriteError(run.files, path) !== 'Read-only file system'
+      return findWriteDenial(run, path) === undefined
     case '-x':
       return file.kind === 'directory' || mayExecute(run, path)
     default:

@@ -15,7 +15,7 @@ import {
 } from '../process.ts'
 import { reportStaleRead } from '../skipped-writes.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
-import { checkFileWrite, findCreationError } from '../unknown-files.ts'
+import { checkFileWrite, findCreationError, findWriteDenial } from '../write-access.ts'
 import {
   assumeBusyBox,
   failShellCommand,
@@ -160,7 +160,7 @@ export function findWriteError(invocation: ShellCommandInvocation, name: string)
   if (parent?.kind === 'file') return 'Not a directory'
   const error = checkFileWrite(invocation.run, path)
   if (error !== 'nonexistent directory') return error
-  return parent === undefined ? 'No such file or directory' : undefined
+  return parent === undefined ? 'No such file or directory' : findWriteDenial(invocation.run, path)
 }
 
 /** Opens a file or a device for writing. Returns strerror(3) if that fails. */

@@ -46,7 +46,6 @@ test.each([
   ['stat /data/a', 'busybox', ['process-environment']],
   ['stat -c %a /config/a', 'busybox', ['process-environment']],
   ['stat -Lc %a /config/a', 'busybox', []],
-  ['mkdir /opt/a', 'alpine', ['image-directory']],
   ['TZ=Asia/Tokyo date', 'busybox', ['process-environment']],
   ['TZ=Asia/Tokyo date -u', 'busybox', []],
   ['date +%N', 'busybox', ['tool-variant']],
@@ -140,4 +139,39 @@ test.each([
   const environment = { directory: '/tmp', variables: {} }
   const { gaps } = runInSimulatedShell(`exec 3<> /dev/tcp/db/1; ${command}`, environment, { shell: 'bash', respond })
   expect(gaps).toEqual(details.map((detail) => ({ feature: 'network-client', detail })))
+})
+
+test.each([
+  ['debian', 'echo deb > /etc/apt/sources.list.d/x.list'],
+  ['ubuntu', 'echo a | tee /etc/apt/apt.conf.d/proxy; mkdir /usr/share/keyrings/x; touch /run/lock/x'],
+  ['debian', 'cp /etc/apt/sources.list /data'],
+  ['alpine', 'echo a >> /etc/apk/repositories; mkdir /opt/a; cp /data/a /usr/local/bin/a'],
+  ['busybox', 'echo a > /var/www/index.html'],
+])('%s is assumed to have what `%s` needs', (image, script) => {
+  const { exitCode, features } = run(`set -e; ${script}`, image)
+  expect({ exitCode, features: [...new Set(features)] }).toEqual({ exitCode: 0, features: ['image-file'] })
+})
+
+test.each([
+  ['debian', 'echo a > /unmounted/a', 2],
+  ['alpine', 'echo a > /var/log/app/a', 1],
+  ['alpine', 'test -f /run/ready', 1],
+  ['alpine', '/usr/bin/python3', 127],
+  ['alpine', 'sh /etc/scripts/start.sh', 2],
+  ['busybox', 'echo a > /etc/apt/a', 1],
+  ['busybox', 'mkdir /mnt/a', 1],
+])('%s lacks what `%s` needs', (image, script, exitCode) => {
+  expect(run(script, image).exitCode).toBe(exitCode)
+})
+
+test.each([
+  [65_534, 'busybox', 'mkdir /home/a', 0],
+  [65_534, 'alpine', 'mkdir /home/a', 1],
+  [1_234, 'busybox', 'mkdir /home/a', 1],
+  [1_234, 'busybox', 'touch /data/b /dev/a /var/tmp/a /message', 0],
+  [1_234, 'alpine', 'mkdir -p /usr/local/bin && rm -f /etc/app.conf', 0],
+  [1_234, 'alpine', 'mkdir -p /var/cache/app', 1],
+  [0, 'alpine', 'mkdir /a', 0],
+])('the user %d in %s ends `%s` with %d', (user, image, script, exitCode) => {
+  expect(run(script, image, { settings: { user, terminationMessagePath: '/message' } }).exitCode).toBe(exitCode)
 })
