@@ -1,8 +1,6 @@
 /** Reports what the simulator had to assume about features that it does not model, and enforces `--strict`. */
 import { groupBy } from '#actor-model/base/collections'
 import { getSimulatorAssumptionKey, type SimulatorAssumption } from '#api/assumptions/assumption'
-import type { Cluster } from '#runtime/cluster/cluster'
-import { parseWarningId, WARNINGS } from '#runtime/cluster/config/warnings'
 import {
   formatOverride,
   formatSimulationGapOccurrence,
@@ -10,7 +8,9 @@ import {
   isMissingAddress,
   isShownOnPass,
   isUnmodelledBehaviour,
-} from '#runtime/cluster-state/queries/assumptions'
+} from '#on-demand/runtime/cluster-state/queries/assumptions'
+import type { Cluster } from '#runtime/cluster/cluster'
+import { parseWarningId, WARNINGS } from '#runtime/cluster/config/warnings'
 import { createDiagnostic, type Verdict, type Warning } from '#runtime/testing/engine/verdict'
 import { EXIT_CODES } from '../common/errors.ts'
 import { onExit } from './on-exit.ts'

@@ -7,7 +7,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ExperimentName } from '#runtime/cluster/config/check-settings'
-import { InvalidManifestError } from '#runtime/cluster/install/read-manifests'
+import { InvalidManifestError } from '#runtime/cluster/install/invalid-manifest-error'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { SecretRedactor } from '#runtime/inspection/redaction/redact'
 import { hasFailedToStart } from '#runtime/manifest-check/baseline/compare'

@@ -1,12 +1,10 @@
 /** `kube-orrery/testing` in Node.js, where a model's failure can be saved as a recording and a report. */
-import { enableHelm } from '../helm/program.ts'
-import { enableKubectlFiles } from '../input/kubectl-files.ts'
+import { enableFilesOnDemand } from '../input/enable-files.ts'
 import { showProgress } from '../output/progress.ts'
 import { enableSimulationNotice } from '../testing/real-cluster/simulation-notice.ts'
 
 showProgress()
-enableKubectlFiles()
-enableHelm()
+enableFilesOnDemand()
 enableSimulationNotice()
 
 export * from '#runtime/public-api/testing'

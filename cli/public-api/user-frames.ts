@@ -1,7 +1,7 @@
 /** Keeps the frames of this package out of the stack of a failed test. A runner would print each, with an excerpt. */
 import { stripVTControlCharacters } from 'node:util'
 import { InvalidTestError } from '../common/errors.ts'
-import { listFailureOrigins, MAX_STACK_FRAMES, parseStackFrame } from '../testing/runs/script.ts'
+import { listFailureOrigins, MAX_STACK_FRAMES, parseStackFrame } from '../testing/runs/stack-frames.ts'
 
 /** Reports a bug of the simulator, so its stack stays whole. */
 class InternalFailureError extends Error {

@@ -854,3 +854,6 @@ export class Cluster {
     return this.history.recording
   }
 }
+
+/** @internal */
+export const isClusterInstance = (value: unknown): value is Cluster => value instanceof Cluster

@@ -456,7 +456,10 @@ export function buildMachineRegistry(options: ResolvedClusterOptions): ReadonlyM
 }
 
 /** These run none of the user's code, except for `schedulerPlugins`. */
-export const BUILT_IN_MACHINES: ReadonlySet<AnyStateMachine> = new Set(machines)
+const BUILT_IN_MACHINES: ReadonlySet<AnyStateMachine> = new Set(machines)
+
+/** @internal */
+export const isBuiltInMachine = (machine: AnyStateMachine): boolean => BUILT_IN_MACHINES.has(machine)
 
 /** Only users' machines are validated here; the test suite validates the built-in ones. */
 function getLogic(machine: AnyStateMachine, engine: ResolvedClusterOptions['engine']): MachineLogic {

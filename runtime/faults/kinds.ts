@@ -49,6 +49,9 @@ export type FaultKind = keyof typeof FAULT_TABLE
 /** Every kind of fault. */
 export const FAULT_KINDS = Object.keys(FAULT_TABLE) as readonly FaultKind[]
 
+/** @internal */
+export const listFaultKinds = (): typeof FAULT_KINDS => FAULT_KINDS
+
 /** Starts a fault when a request reaches an API server or an external system, before the server handles it, or when it leaves the user's own program. */
 export interface RequestTrigger {
   readonly request: RequestFilter

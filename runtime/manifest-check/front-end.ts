@@ -1,5 +1,5 @@
 /** What the manifest check asks of the test engine. */
-import { isOutcomeOfBuiltInScript } from '#runtime/testing/engine/errors'
+import { isOutcomeOfBuiltInScript } from '#runtime/testing/engine/evaluation/classify-error'
 import { type FrontEnd, USER_TEST } from '#runtime/testing/engine/front-end'
 import { monitorDeclarations, monitorTrafficSenders, monitorUserCode } from '#runtime/testing/engine/monitors/monitors'
 import { monitorWrittenObjects } from '#runtime/testing/engine/warnings/written-objects'

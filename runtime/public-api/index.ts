@@ -119,7 +119,7 @@ export * from '#runtime/cluster/controller-runtime/types'
 export { createCluster, listSchedulingAttempts } from '#runtime/cluster/create'
 export type { Helm } from '#runtime/cluster/helm/helm'
 export type { ApplyOptions } from '#runtime/cluster/install/install'
-export { InvalidManifestError } from '#runtime/cluster/install/read-manifests'
+export { InvalidManifestError } from '#runtime/cluster/install/invalid-manifest-error'
 export type { RecentTraffic } from '#runtime/cluster/traffic/recent-traffic'
 export type {
   RequestOptions,

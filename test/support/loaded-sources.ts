@@ -37,7 +37,7 @@ export function listLoadedSimulatorFiles(args: readonly string[], cwd: string): 
     if (url.includes('/kube-orrery/dist/')) return readFileSync(file, 'utf8').match(BUNDLED_SOURCE) ?? []
     return relative(PACKAGE_ROOT, file).replaceAll(sep, '/')
   })
-  expect(sources).toContain('runtime/diagrams/statechart/draw.ts')
+  expect(sources).toContain('machines/actor-model/options/usage-error.ts')
   return sources.filter((source) => SIMULATOR.has(source))
 }
 

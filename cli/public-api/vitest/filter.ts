@@ -1,8 +1,9 @@
 /** Passes what vitest prints about a cluster through the output filter. */
+
 import type { RunnerTask, RunnerTestCase, RunnerTestFile } from 'vitest'
-import { Cluster } from '#runtime/cluster/cluster'
-import { getRedactor } from '#runtime/inspection/redaction/cluster-redactor'
+import { getRedactor } from '#on-demand/runtime/inspection/redaction/cluster-redactor'
 import { SecretRedactor } from '#runtime/inspection/redaction/redact'
+import { isCluster } from '#runtime/testing/model/running/is-cluster'
 import { filterText, getOutputRedactor, withRedactor } from '../../output/filter.ts'
 import { filterError } from '../../output/filter-error.ts'
 import { keepUserFrames } from '../user-frames.ts'
@@ -66,7 +67,7 @@ export function withFilteredMessages<T extends Record<keyof T, Matcher>>(matcher
     function (...args) {
       const received: unknown = args[0]
       const outer = getOutputRedactor()
-      const redactor = received instanceof Cluster ? getRedactor(received) : outer
+      const redactor = isCluster(received) ? getRedactor(received) : outer
       try {
         const result = withRedactor(redactor, () => matcher.apply(this, args))
         return { ...result, message: () => withRedactor(redactor, () => filterText(result.message())) }

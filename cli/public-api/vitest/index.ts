@@ -4,30 +4,28 @@
  * @module kube-orrery/vitest
  */
 
-// On an older Node.js, a missing named export would come before the error that names the version.
-import nodeModule from 'node:module'
 import { expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { checkArguments } from '#actor-model/options/arguments'
 import { openObject } from '#actor-model/options/schema'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { TestModelOptions } from '#runtime/testing/model/test-model'
-import { enableHelm } from '../../helm/program.ts'
-import { enableKubectlFiles } from '../../input/kubectl-files.ts'
 import { showProgress } from '../../output/progress.ts'
 import { enableSimulationNotice } from '../../testing/real-cluster/simulation-notice.ts'
 import { extendVitest } from '../../testing/warm-pool/extensions.ts'
+import { matchers } from './all-matchers.ts'
 import { withFilteredMessages } from './filter.ts'
 import { filterPlainTests } from './filter-plain-tests.ts'
-import { type ClusterMatchers, matchers } from './matchers.ts'
+import { scheduleLoading } from './loading.ts'
+import type { ClusterMatchers } from './matchers.ts'
 import { testModelWithReports } from './model-test.ts'
 import { adaptToContain } from './to-contain.ts'
 
+export { checkTest } from '#on-demand/cli/public-api/vitest/check-test'
+export { type OperatorTestOptions, operatorTest } from '#on-demand/cli/public-api/vitest/operator-test'
+export { scenarioTest } from '#on-demand/cli/public-api/vitest/scenario-test'
 export type { OperatorOptions } from '../../testing/operator/options.ts'
 export type { ScenarioTestOptions } from '../../testing/test-files/scenario-test-options.ts'
-export { checkTest } from './check-test.ts'
-export { type OperatorTestOptions, operatorTest } from './operator-test.ts'
-export { scenarioTest } from './scenario-test.ts'
 export type { ClusterMatchers }
 
 /**
@@ -54,13 +52,11 @@ extendVitest(() => {
   expect.extend(withFilteredMessages(matchers))
   adaptToContain()
   filterPlainTests()
+  scheduleLoading()
 })
 showProgress()
-enableKubectlFiles()
-enableHelm()
+enableFilesOnDemand()
 enableSimulationNotice()
-// The starter's setup file enables the compile cache of Node.js, but vitest ends its workers before they save it.
-nodeModule.flushCompileCache()
 
 declare module 'vitest' {
   interface Matchers extends ClusterMatchers {}

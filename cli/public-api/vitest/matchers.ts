@@ -3,11 +3,9 @@ import type { MatcherState } from 'vitest'
 import type { StateValue } from 'xstate'
 import { isAssertionError } from '#actor-model/base/assertion'
 import { resetBetweenRuns } from '#actor-model/base/reruns'
-import { checkArguments } from '#actor-model/options/arguments'
 import { parseOptions } from '#actor-model/options/parse'
 import { UsageError } from '#actor-model/options/usage-error'
 import { callbackSchema, closedObject, oneOf, stringOf, stringSchema } from '#base/schema'
-import { ActorHandle } from '#runtime/actor-system/handles/actor-handle'
 import { rejectWaitInCondition } from '#runtime/actor-system/handles/reads'
 import { Cluster } from '#runtime/cluster/cluster'
 import { findConfiguredWarnings } from '#runtime/cluster/config/warnings'
@@ -43,9 +41,11 @@ import { getOutputRedactor, withRedactor } from '../../output/filter.ts'
 import { describeWriteError } from '../../output/report-files.ts'
 import { getResultPath } from '../../output/results.ts'
 import { printErrorLine } from '../../output/terminal.ts'
-import { hasSpawnedMachines, toRecordedFailure } from '../../testing/runs/recording-setup.ts'
+import { toRecordedFailure } from '../../testing/runs/recorded-failure.ts'
+import { hasSpawnedMachines } from '../../testing/runs/recording-setup.ts'
 import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../../testing/runs/verdict.ts'
 import { MATCHER } from './front-end.ts'
+import { checkMatcherArguments } from './matcher-arguments.ts'
 import { printTestNotes } from './notes.ts'
 
 /**
@@ -218,7 +218,7 @@ function describeEventFilter(received: unknown, filter: readonly unknown[]): str
 
 const alwaysOptionsSchema = closedObject(v.pick(runOptionsSchema, ['stableFor', 'lookAhead']).entries)
 
-type MatcherImplementations = {
+export type MatcherImplementations = {
   [Name in keyof ClusterMatchers]: (
     this: MatcherState,
     received: unknown,
@@ -226,11 +226,9 @@ type MatcherImplementations = {
   ) => { pass: boolean; message: () => string }
 }
 
-/** The first argument of an implementation is the value in `expect`, which is not part of the user's call. */
-const checkMatcherArguments = (signature: string, args: IArguments, schemas: readonly v.GenericSchema[]): void =>
-  checkArguments(signature, [...args].slice(1), schemas)
+export type ClusterMatcherName = Exclude<keyof ClusterMatchers, 'toBeInState'>
 
-export const matchers: MatcherImplementations = {
+const matchers: Pick<MatcherImplementations, ClusterMatcherName> = {
   toBecomeReady(received, options) {
     checkMatcherArguments('toBecomeReady(options)', arguments, [])
     rejectWaitInCondition('toBecomeReady')
@@ -281,17 +279,6 @@ export const matchers: MatcherImplementations = {
       message: () => `${expectation}; it has ${JSON.stringify(actual) ?? 'no such condition'}`,
     }
   },
-  toBeInState(received, state) {
-    checkMatcherArguments('toBeInState(state)', arguments, [])
-    if (!(received instanceof ActorHandle))
-      throw new UsageError("toBeInState needs a handle: expect(cluster.actor('kubelet/node-1'))")
-    received.resolveStates(state, 'toBeInState')
-    const snapshot = received.getSnapshot()
-    const actual = snapshot.status === 'stopped' ? 'not running' : `in ${JSON.stringify(snapshot.value)}`
-    return {
-      pass: snapshot.matches(state),
-      message: () =>
-        `expected ${received.id} ${this.isNot ? 'not ' : ''}to be in ${JSON.stringify(state)}; it is ${actual}`,
-    }
-  },
 }
+
+export const getClusterMatchers = (): typeof matchers => matchers

@@ -4,6 +4,10 @@ import type { RunnerTestCase, TestContext } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { checkArguments } from '#actor-model/options/arguments'
 import { openObject } from '#actor-model/options/schema'
+import { referToFailedInstall, referToFailedStart } from '#on-demand/cli/public-api/failed-install'
+import { type AssertModelVerdict, createModelAssertion } from '#on-demand/cli/public-api/vitest/model-report'
+import { createRealModelRunner } from '#on-demand/cli/testing/real-cluster/run-model'
+import { findSessionOfEnvironment } from '#on-demand/cli/testing/real-cluster/session'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { SecretRedactor } from '#runtime/inspection/redaction/redact'
 import { planModelTest } from '#runtime/testing/model/planning/test-plan'
@@ -17,11 +21,9 @@ import {
 } from '#runtime/testing/model/test-model'
 import { withRedactor } from '../../output/filter.ts'
 import { filterError } from '../../output/filter-error.ts'
-import { createRealModelRunner } from '../../testing/real-cluster/run-model.ts'
-import { findSessionOfEnvironment } from '../../testing/real-cluster/session.ts'
 import { awaitWithinTimeout } from '../../testing/runs/model-timeout.ts'
+import { keepUserFrames, withDeepStacks } from '../user-frames.ts'
 import { withFilteredErrors } from './filter.ts'
-import type { AssertModelVerdict } from './model-report.ts'
 
 /** See `testModel` in `kube-orrery/testing`. */
 export function testModelWithReports<M extends AnyStateMachine, S = Cluster>(options: TestModelOptions<M, S>): void {
@@ -30,21 +32,16 @@ export function testModelWithReports<M extends AnyStateMachine, S = Cluster>(opt
   // The paths of a model share their runs, so they count as one test.
   const redactor = new SecretRedactor()
   const report = async (judge: () => Promise<JudgedCase>, task: RunnerTestCase | undefined): Promise<void> => {
-    // The imports are lazy, because they load much of the CLI, which other users of `kube-orrery/testing` do not need.
-    const { createModelAssertion } = await import('./model-report.ts')
-    const { keepUserFrames, withDeepStacks } = await import('../user-frames.ts')
     try {
       const judged = await withDeepStacks(judge)
-      if ('failed' in judged && judged.failed !== undefined && session === undefined) {
-        const { referToFailedStart } = await import('../failed-install.ts')
+      if (options.cluster && 'failed' in judged && judged.failed !== undefined && session === undefined) {
         const reference = await referToFailedStart(options.cluster, judged.verdict.failures[0])
         if (reference !== undefined) throw reference
       }
       assertModelVerdict ??= createModelAssertion(options.machine)
       await assertModelVerdict(judged, task)
     } catch (error) {
-      const { referToFailedInstall } = await import('../failed-install.ts')
-      const reference = referToFailedInstall(options.cluster, error)
+      const reference = options.cluster && referToFailedInstall(options.cluster, error)
       if (reference !== undefined) throw reference
       throw keepUserFrames(error)
     }
@@ -61,7 +58,7 @@ export function testModelWithReports<M extends AnyStateMachine, S = Cluster>(opt
       }
     })
   }
-  const session = findSessionOfEnvironment()
+  const session = process.env['ORRERY_CONTEXT'] ? findSessionOfEnvironment() : undefined
   const createRunner = (): ModelRunner => {
     const plan = planModelTest(options)
     if (session !== undefined) return createRealModelRunner(plan, session)

@@ -3,13 +3,19 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { clearBetweenRuns, resetBetweenRuns } from '#actor-model/base/reruns'
-import { isManifestRefusal } from '#runtime/cluster/install/refused-manifests'
+import { isSimulatorLoaded } from '#base/simulator-presence'
+import { listCaveats, type ReportedVerdict } from '#on-demand/cli/inspector/caveats'
+import {
+  isScenarioReference,
+  listRecordedPrograms,
+  type RunRecording,
+} from '#on-demand/cli/testing/runs/recording-setup'
+import { isManifestRefusal } from '#on-demand/runtime/cluster/install/refused-manifests'
+import { explainFailure } from '#on-demand/runtime/testing/engine/diagnostics/explain'
 import { formatMachineCoverage } from '#runtime/testing/engine/coverage/machines'
-import { explainFailure } from '#runtime/testing/engine/diagnostics/explain'
 import type { FinishedRun } from '#runtime/testing/engine/run'
 import { type Diagnostic, type Verdict } from '#runtime/testing/engine/verdict'
 import { hasTooFewRandomFaults, ONE_AT_A_TIME_NOTE } from '#runtime/testing/search/random-coverage'
-import { listCaveats, type ReportedVerdict } from '../../inspector/caveats.ts'
 import {
   formatAssumptionLine,
   formatAssumptionSummary,
@@ -20,7 +26,6 @@ import { filterText } from '../../output/filter.ts'
 import { describeWriteError } from '../../output/report-files.ts'
 import { getResultPath } from '../../output/results.ts'
 import { printErrorLineSync } from '../../output/terminal.ts'
-import { isScenarioReference, listRecordedPrograms, type RunRecording } from '../../testing/runs/recording-setup.ts'
 import type { ScriptStep } from '../../testing/runs/types.ts'
 import {
   formatFailure,
@@ -51,7 +56,7 @@ const reportedRefusals = clearBetweenRuns(new Map<string, string>())
 
 /** Finds another test of the file whose manifests were refused with the same error. Tests usually share their manifests. */
 function findEarlierRefusal({ name, file }: TestIdentity, error: unknown): string | undefined {
-  if (!isManifestRefusal(error)) return undefined
+  if (!isSimulatorLoaded() || !isManifestRefusal(error)) return undefined
   const key = `${file}\n${error.message}`
   const first = reportedRefusals.get(key) ?? name
   reportedRefusals.set(key, first)

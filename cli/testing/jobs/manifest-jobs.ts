@@ -18,7 +18,8 @@ import type { Diagnostic } from '#runtime/testing/engine/verdict'
 import { InvalidInputError, trackRunForCrashReport } from '../../common/errors.ts'
 import { type Config, restoreConfigCode, toRecordedOptions, withConfig } from '../../input/config.ts'
 import type { ManifestInput } from '../../input/manifests.ts'
-import { type RecordedTest, type RunRecording, toRecordedFailure } from '../runs/recording-setup.ts'
+import { toRecordedFailure } from '../runs/recorded-failure.ts'
+import type { RecordedTest, RunRecording } from '../runs/recording-setup.ts'
 import { decodeReplayToken, encodeReplayToken } from '../runs/token.ts'
 
 export interface ManifestJobSetup {

@@ -5,9 +5,9 @@
 
 import { formatElapsedTime } from '#actor-model/options/duration'
 import { parseOptions, positiveMillisecondsSchema } from '#actor-model/options/parse'
+import { hasFailed } from '#runtime/testing/engine/verdict'
 import {
   getHarmKey,
-  hasFailed,
   type SearchHints,
   type SearchJob,
   type SearchJobResult,

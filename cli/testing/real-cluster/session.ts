@@ -6,6 +6,7 @@
  * Start with `RealClusterSession.run`. The sandbox is the namespace together with the ServiceAccount that is confined
  * to it.
  */
+
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { devNull } from 'node:os'
 import type { Cluster } from '#runtime/cluster/cluster'
@@ -16,14 +17,13 @@ import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { describeRealClusterError } from '#runtime/testing/engine/errors'
 import type { Awaitable } from '#runtime/testing/engine/task'
 import { createDiagnostic, createRunResult, type RunResult } from '#runtime/testing/engine/verdict'
+import { setRealTimeout } from '../../common/real-timers.ts'
 import { printErrorLineSync } from '../../output/terminal.ts'
 import { connectToRealCluster, type SandboxConnection } from './connect.ts'
 import { showProgress } from './progress.ts'
 
 /** Longer than the 100 ms for which vitest holds back its messages. */
 const PAUSE_BEFORE_RUN_MS = 300
-/** A test may install fake timers later. */
-const { setTimeout: setRealTimeout } = globalThis
 
 /** Follows a run through its `await`s, so that the code of a concurrent test still gets simulated clusters. */
 const currentRun = new AsyncLocalStorage<RealRun | undefined>()

@@ -3,13 +3,13 @@
  * as on a promise that never settles. The limit is applied here because the code in `runtime`, which runs the model,
  * has no real clock.
  */
+
 import { RunEndedError } from '#runtime/testing/engine/errors'
 import { isPromiseLike } from '#runtime/testing/engine/task'
 import { DEFAULT_STEP_TIMEOUT_MS, type ParsedModelTest } from '#runtime/testing/model/options/test-options'
+import { clearRealInterval, setRealInterval } from '../../common/real-timers.ts'
 
 const TICK_MS = 100
-/** A test may install fake timers later. */
-const { setInterval: setRealInterval, clearInterval: clearRealInterval } = globalThis
 
 function throwError(message: string): never {
   throw new Error(message)

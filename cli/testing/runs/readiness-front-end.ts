@@ -1,5 +1,5 @@
 /** What `orrery run` asks of the test engine when it is given manifests and no test. */
-import { isOutcomeOfBuiltInScript } from '#runtime/testing/engine/errors'
+import { isOutcomeOfBuiltInScript } from '#runtime/testing/engine/evaluation/classify-error'
 import { type FrontEnd, USER_TEST } from '#runtime/testing/engine/front-end'
 import {
   monitorDeclarations,

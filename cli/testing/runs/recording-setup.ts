@@ -155,23 +155,6 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
 /** What the run of a model adds to the recording of its cluster, if it has one. */
 export type RecordedModelRun = Pick<RunRecording, 'failure'> & Required<Pick<RunRecording, 'model'>>
 
-/** @param inconclusive The reasons why the test is inconclusive, of which `diagnostic` may be one. */
-export function toRecordedFailure(name: string, diagnostic: Diagnostic, inconclusive: readonly Diagnostic[] = []) {
-  const { kind, property, object, objectAtMs, message, details, reads, conflict } = diagnostic
-  const unchecked = inconclusive.filter((reason) => reason !== diagnostic).map((reason) => reason.message)
-  return {
-    name,
-    messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
-    kind,
-    ...(inconclusive.includes(diagnostic) && { isInconclusive: true as const }),
-    ...(unchecked.length > 0 && { unchecked }),
-    ...(object !== null && { object }),
-    ...(objectAtMs !== undefined && { objectAtMs }),
-    ...(reads && { reads }),
-    ...(conflict && { conflict }),
-  }
-}
-
 export const isScenarioReference = (setting: RecordedClusterSetup): setting is ScenarioReference =>
   'scenario' in setting
 
@@ -309,3 +292,5 @@ export async function findScenario(
     )
   return match
 }
+
+export { toRecordedFailure } from './recorded-failure.ts'

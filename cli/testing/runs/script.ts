@@ -1,12 +1,10 @@
 /** Records the calls of a scenario with their source lines. Formatting a stack is slow, so only a report does it. */
 
 import { readFileSync } from 'node:fs'
-import { isAbsolute, join, normalize, relative, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { relative } from 'node:path'
 import { isAssertionError } from '#actor-model/base/assertion'
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlCommandLine, ManifestObject } from '#protocol/kubectl'
-import { MachineCrashedError } from '#runtime/actor-system/actor-system'
 import { isSendToSpawnedActor } from '#runtime/actor-system/handles/spawned'
 import { KubectlError } from '#runtime/cluster/commands/kubectl-result'
 import { formatFaultOperation } from '#runtime/inspection/recording/labels'
@@ -14,19 +12,16 @@ import { redactCommandLine } from '#runtime/inspection/redaction/redact-command-
 import { RunEndedError } from '#runtime/testing/engine/errors'
 import type { TestRun } from '#runtime/testing/engine/run'
 import type { Diagnostic } from '#runtime/testing/engine/verdict'
-import { PACKAGE_ROOT } from '../../common/package-root.ts'
 import { filterText } from '../../output/filter.ts'
 import { selectCheckLines } from './check-source.ts'
+import { listFailureOrigins, MAX_STACK_FRAMES, parseStackFrame, type SourceLine } from './stack-frames.ts'
 import type { ScriptStep, TestLine } from './types.ts'
 
 const MAX_LISTED_STEPS = 500
 /** Calls are counted before those from one source line are merged, and include the engine's own. */
 const MAX_RECORDED_CALLS = 5_000
-export const MAX_STACK_FRAMES = 40
 const MAX_SOURCE_LENGTH = 200
-const LIBRARY_FOLDERS = ['cli', 'machines', 'runtime', 'dist'].map((folder) => join(PACKAGE_ROOT, folder, sep))
 const SECRET_MANIFEST = /\bstringData\b|\bkind\W+Secret\b/
-const STACK_FRAME_PATTERN = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):\d+\)?$/
 
 interface Call {
   kind: ScriptStep['kind']
@@ -50,11 +45,6 @@ interface Call {
 interface RunEnding {
   readonly error: unknown
   readonly lastCall: Call | undefined
-}
-
-interface SourceLine {
-  readonly file: string
-  readonly line: number
 }
 
 /**
@@ -143,15 +133,6 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
 }
 
 const formatSourceLine = ({ file, line }: SourceLine): string => `${relative(process.cwd(), file)}:${line}`
-
-/** Lists the errors whose stacks may lead to the place of a failure, the most precise first. */
-export function listFailureOrigins(error: unknown): Error[] {
-  let origins = [error]
-  // The cause of a failed condition is the exception that it threw, such as that of an assertion.
-  if (error instanceof RunEndedError) origins = [error.cause, error.origin]
-  if (error instanceof MachineCrashedError) origins = [error.cause, error]
-  return origins.filter((origin) => origin instanceof Error)
-}
 
 /** Returns the user's code that has thrown `error`, or else the condition that it reports, located at its first read. */
 export function findFailedLine(error: unknown): TestLine | undefined {
@@ -244,15 +225,6 @@ function findCaller({ stack = '' }: Error): SourceLine | undefined {
     if (place?.owner === 'user') return { file: place.file, line: place.line }
     if (place?.owner === 'package' && /\bat runTest\b/.test(frame)) return undefined
   }
-  return undefined
-}
-
-/** Returns undefined unless a line of a stack is a frame of this package or of the user's own code. */
-export function parseStackFrame(frame: string): (SourceLine & { readonly owner: 'package' | 'user' }) | undefined {
-  const [, location = '', line] = STACK_FRAME_PATTERN.exec(frame) ?? []
-  const file = location.startsWith('file:') ? fileURLToPath(location) : normalize(location)
-  if (LIBRARY_FOLDERS.some((folder) => file.startsWith(folder))) return { file, line: Number(line), owner: 'package' }
-  if (isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`)) return { file, line: Number(line), owner: 'user' }
   return undefined
 }
 

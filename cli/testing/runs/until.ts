@@ -31,7 +31,8 @@ import {
 } from '../../input/missing-objects.ts'
 import { pluralize } from '../../output/terminal.ts'
 import { READINESS_TEST } from './readiness-front-end.ts'
-import { type ReadinessWaitFlags, type RunRecording, toRecordedFailure } from './recording-setup.ts'
+import { toRecordedFailure } from './recorded-failure.ts'
+import type { ReadinessWaitFlags, RunRecording } from './recording-setup.ts'
 
 /** A cluster is quiet when nothing but heartbeats was written for this long. */
 const QUIET_PERIOD_MS = 30_000

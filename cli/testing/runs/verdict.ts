@@ -5,9 +5,16 @@ import { dirname, join } from 'node:path'
 import { Document, visit } from 'yaml'
 import { groupBy } from '#actor-model/base/collections'
 import { formatRoundedDuration, formatSimulatedTime } from '#actor-model/options/duration'
+import { type Config, needsConfigCode } from '#on-demand/cli/input/config'
+import { saveReplayArgument } from '#on-demand/cli/testing/runs/private-recordings'
+import {
+  isScenarioReference,
+  listProgramsFromFlags,
+  type RunRecording,
+} from '#on-demand/cli/testing/runs/recording-setup'
+import { describeFault, type Fault } from '#on-demand/runtime/faults/kinds'
 import { isBuiltInExperiment } from '#runtime/cluster/config/check-settings'
-import { addLabel } from '#runtime/cluster-state/queries/read-log'
-import { describeFault, type Fault } from '#runtime/faults/kinds'
+import { addLabel } from '#runtime/cluster-state/queries/label'
 import { formatCauses, formatFaults } from '#runtime/inspection/explanations/format'
 import {
   adviseOnDifferences,
@@ -18,16 +25,14 @@ import {
   type Harm,
   type Verdict,
 } from '#runtime/testing/engine/verdict'
-import { formatPointCoverage } from '#runtime/testing/search/point-plan'
+import { formatPointCoverage } from '#runtime/testing/search/budget'
 import type { Counterexample } from '#runtime/testing/search/search'
 import { toRelativePath } from '../../common/confine.ts'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../../common/errors.ts'
-import { type Config, needsConfigCode } from '../../input/config.ts'
 import { toProgramFlags } from '../../input/programs.ts'
 import { quoteForShell } from '../../output/shell.ts'
 import { colorize, pluralize } from '../../output/terminal.ts'
-import { saveReplayArgument } from './private-recordings.ts'
-import { isScenarioReference, listProgramsFromFlags, type RunRecording, toRecordedFailure } from './recording-setup.ts'
+import { toRecordedFailure } from './recorded-failure.ts'
 
 export function getExitCode({ status, failures }: Verdict): number {
   if (failures.some(({ kind }) => kind === 'internal')) return EXIT_CODES.internal

@@ -6,13 +6,14 @@ import type { Duration } from '#actor-model/options/duration'
 import { millisecondsSchema, parseOptions, REAL_TIMEOUT_CURES } from '#actor-model/options/parse'
 import { UsageError } from '#actor-model/options/usage-error'
 import { booleanSchema, callbackSchema, closedObject, optionsObjectSchema, stringSchema } from '#base/schema'
+import { rejectClusterAsOptions, type Scenario, type ScenarioBody } from '#on-demand/runtime/testing/scenario/scenario'
 import { withConfiguredWarnings } from '#runtime/cluster/config/warnings'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { SYSTEMATIC_OPTIONS } from '#runtime/testing/model/options/test-options'
 import { MAX_TIMEOUT_MS } from '#runtime/testing/model/test-model'
-import { rejectClusterAsOptions, type Scenario, type ScenarioBody } from '#runtime/testing/scenario/scenario'
-import { type CheckScenarioOptions, checkScenarioEntries } from '#runtime/testing/search/seeds'
-import { type ExploreFaultsOptions, exploreFaultsEntries } from '#runtime/testing/search/systematic/explore-faults'
+import { checkScenarioEntries, systematicEntries } from '#runtime/testing/search/option-entries'
+import type { CheckScenarioOptions } from '#runtime/testing/search/seeds'
+import type { ExploreFaultsOptions } from '#runtime/testing/search/systematic/explore-faults'
 
 /**
  * The last argument of `scenarioTest`, which sets faults, timeouts and warnings. Its `within` and `stableFor`
@@ -48,9 +49,9 @@ const realTimeoutSchema = v.optional(millisecondsSchema, '10m')
 const optionsSchema = closedObject(
   {
     ...checkScenarioEntries,
-    ...v.pick(v.object(exploreFaultsEntries), SYSTEMATIC_OPTIONS).entries,
+    ...systematicEntries,
     // Without its default, because an external operator has another.
-    depth: v.optional(exploreFaultsEntries.depth.wrapped),
+    depth: v.optional(systematicEntries.depth.wrapped),
     systematic: v.optional(booleanSchema),
     realTimeout: realTimeoutSchema,
   },

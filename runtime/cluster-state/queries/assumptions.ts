@@ -3,11 +3,8 @@
 import { wrapWords } from '#actor-model/base/wrap-words'
 import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#actor-model/contract'
 import { UsageError } from '#actor-model/options/usage-error'
-import {
-  getSimulatorAssumptionKey,
-  type SimulationGapOccurrence,
-  type SimulatorAssumption,
-} from '#api/assumptions/assumption'
+import type { SimulationGapOccurrence, SimulatorAssumption } from '#api/assumptions/assumption'
+import { mergeSimulatorAssumptions } from '#api/assumptions/assumption'
 import { CPU_AUTOSCALER_TOPIC } from '#api/assumptions/cpu-autoscalers'
 import { SIMULATION_GAPS, type SimulationGapId } from '#api/assumptions/features'
 import { OPERATED_KINDS } from '#api/assumptions/operated-kinds'
@@ -125,18 +122,6 @@ const isModelledWithOptions = (
   (feature === 'load-balancer-controller' && cloud === undefined) ||
   (feature === 'load-balancer-annotation' && typeof cloud !== 'string') ||
   (feature === 'network-policy' && cni !== 'flannel')
-
-/** Combines the assumptions of several runs, keeping each once. */
-export function mergeSimulatorAssumptions(
-  ...lists: readonly (readonly SimulatorAssumption[])[]
-): readonly SimulatorAssumption[] {
-  const byKey = new Map<string, SimulatorAssumption>()
-  for (const assumption of lists.flat()) {
-    const key = getSimulatorAssumptionKey(assumption)
-    if (!byKey.get(key)?.isAwaited) byKey.set(key, assumption)
-  }
-  return [...byKey.values()]
-}
 
 /** Whether an assumption says that no controller gives an Ingress or a Service its external address. */
 export const isMissingAddress = ({ feature }: SimulationGapOccurrence): boolean =>

@@ -24,6 +24,7 @@ import { describeNodeScaling } from '../diagnosis/cluster-autoscaler.ts'
 import type { Selection } from '../names/selection.ts'
 import { isView } from './checked-view.ts'
 import { FieldTrace, type TracedFields } from './field-trace.ts'
+import { addLabel } from './label.ts'
 import { traceList } from './list-trace.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import type { ObjectReader } from './object-reader.ts'
@@ -630,8 +631,4 @@ function formatValues(reads: readonly LoggedRead[], fields: TracedFields | undef
   return [...untraced, ...shownFields].join(', ')
 }
 
-const LABEL_WIDTH = 13
-
-/** Puts a label before the first line, and aligns the others with it. */
-export const addLabel = (label: string, lines: readonly string[]): string[] =>
-  lines.map((line, i) => `${(i === 0 ? `${label}:` : '').padEnd(LABEL_WIDTH)}${line}`)
+export { addLabel } from './label.ts'

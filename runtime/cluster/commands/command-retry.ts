@@ -18,7 +18,8 @@ import { PodsNotRunningError } from '#runtime/faults/targets'
 import { getRedactor } from '#runtime/inspection/redaction/cluster-redactor'
 import { describeFacts } from '#runtime/inspection/summaries/facts'
 import { Deadline, isObserving, listFiredGeneratedFaults, RECOVERY_MS } from '../waits/default-limits.ts'
-import { DEFAULT_WITHIN_MS, IN_FLIGHT_MS, type ObservedControlPlane, type ResolvedLimit } from '../waits/waiting.ts'
+import { IN_FLIGHT_MS, type ObservedControlPlane } from '../waits/status-freshness.ts'
+import { DEFAULT_WITHIN_MS, type ResolvedLimit } from '../waits/waiting.ts'
 import { KubectlError } from './kubectl-result.ts'
 
 export const RETRY_INTERVAL_MS = 5_000

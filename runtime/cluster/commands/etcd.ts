@@ -40,7 +40,7 @@ import { hasCaughtUp } from '#runtime/cluster-state/queries/objects'
 import { hasStackedEtcd, listCurrentEtcdMembers } from '#runtime/cluster-state/topology/control-planes'
 import { requireNamed } from '#runtime/cluster-state/topology/node-membership'
 import { sendToUnit } from '#runtime/faults/kinds/processes'
-import type { ObservedControlPlane } from '../waits/waiting.ts'
+import type { ObservedControlPlane } from '../waits/status-freshness.ts'
 import { runAsCommand } from './announce.ts'
 import { awaitPrecondition } from './command-retry.ts'
 

@@ -28,7 +28,7 @@ import type { PlacementOptions } from '#runtime/cluster-state/topology/node-plac
 import { createProcessInputFactories } from '#runtime/cluster-state/topology/processes'
 import { type HostBootPlan, LOAD_BALANCER_ADDRESS, planClusterHosts } from '#runtime/cluster-state/topology/topology'
 import { listScheduledFaults } from '#runtime/faults/schedule'
-import type { ObservedControlPlane } from '../waits/waiting.ts'
+import type { ObservedControlPlane } from '../waits/status-freshness.ts'
 import { runAsCommand } from './announce.ts'
 import { awaitPrecondition } from './command-retry.ts'
 import type { EtcdMaintenance } from './etcd.ts'

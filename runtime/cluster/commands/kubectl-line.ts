@@ -12,26 +12,19 @@ import { listApiObjects } from '#manifests/typed-objects'
 import { formatCommandLine, type KubectlCommandLine, type KubectlFile } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import type { Manifests } from '#runtime/cluster-state/queries/resource-types'
+import { type FileReader, findKubectlFileReader, type PathUse } from './file-reader.ts'
 import { splitWords } from './split-words.ts'
 
 /** Text that is quoted as in a shell, or the arguments. */
 export type CommandLine = string | readonly string[]
 export type Stdin = Manifests
 
-/** What is read of a directory: every file, only the manifests, or the output of kustomize. */
-type PathUse = 'data' | 'manifests' | 'kustomization'
-/** Returns undefined if the path does not exist. */
-export type FileReader = (path: string, use: PathUse) => KubectlFile | undefined
-
-let readHostFile: FileReader | undefined
-
-/** Lets command lines name files. The simulation has no I/O, so the entry points that run on Node.js call this. */
-export function setKubectlFileReader(reader: FileReader): void {
-  readHostFile = reader
-}
-
 /** @throws {CommandLineError} When the line is malformed, is not simulated, or names a file where there are none. */
-export function createCommandLine(line: CommandLine, stdin?: Stdin, reader = readHostFile): KubectlCommandLine {
+export function createCommandLine(
+  line: CommandLine,
+  stdin?: Stdin,
+  reader = findKubectlFileReader(),
+): KubectlCommandLine {
   const words = typeof line === 'string' ? splitLine(line) : line
   if (!Array.isArray(words) || words.some((word) => typeof word !== 'string'))
     throw new CommandLineError(

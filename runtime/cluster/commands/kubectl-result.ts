@@ -163,3 +163,7 @@ export function createCommandError(
   }
   return new KubectlError(title, result, redactor.redactText)
 }
+
+/** Whether the cluster has refused a command. One that was accepted, and has then waited in vain, shows a failure. */
+export const isRefusal = (error: unknown): boolean =>
+  error instanceof KubectlError && error.reason !== 'WaitTimeout' && error.reason !== 'NotSimulated'

@@ -45,13 +45,8 @@ import { noteAwaitedAddresses } from '../waits/awaited-addresses.ts'
 import { rejectUnmodelled, type WaitTarget } from '../waits/checked-waits.ts'
 import { Deadline, listFiredGeneratedFaults } from '../waits/default-limits.ts'
 import { awaitQuiet, trackLastChange } from '../waits/quiet.ts'
-import {
-  DEFAULT_WITHIN_MS,
-  IN_FLIGHT_MS,
-  type LimitOptions,
-  type ResolvedLimit,
-  resolveLimit,
-} from '../waits/waiting.ts'
+import { IN_FLIGHT_MS } from '../waits/status-freshness.ts'
+import { DEFAULT_WITHIN_MS, type LimitOptions, type ResolvedLimit, resolveLimit } from '../waits/waiting.ts'
 import { type AdminRequest, findStoredObject, type RepeatPlan } from './command-effects.ts'
 import { describeCommandRead } from './command-read.ts'
 import { awaitPrecondition, CommandRetrier } from './command-retry.ts'

@@ -17,7 +17,7 @@ import {
 } from '#protocol/kubectl'
 import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import { getControlPlaneEndpoint } from '#runtime/cluster-state/topology/topology'
-import type { ObservedControlPlane } from '../waits/waiting.ts'
+import type { ObservedControlPlane } from '../waits/status-freshness.ts'
 import { type AdminRequest, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
 import { type KubectlResult, toResult } from './kubectl-result.ts'
 import type { CommandContext, CommandState, KubectlTransport } from './transport.ts'

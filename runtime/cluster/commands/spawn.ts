@@ -15,7 +15,7 @@ import { type ComponentName, getRole, isBuiltInComponent } from '#runtime/cluste
 import { PreconditionError } from '#runtime/cluster-state/precondition'
 import { findStoppedActor, getRunningActor, requireHost } from '#runtime/cluster-state/queries/actors'
 import { listScheduledFaults, type ScheduledFault } from '#runtime/faults/schedule'
-import type { ObservedControlPlane } from '../waits/waiting.ts'
+import type { ObservedControlPlane } from '../waits/status-freshness.ts'
 import { awaitPrecondition, DisruptedCallError } from './command-retry.ts'
 
 /** A constant delay, like `RestartSec=1` of systemd. */

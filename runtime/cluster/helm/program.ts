@@ -50,16 +50,16 @@ export interface HelmProgram {
   gunzip(bytes: Uint8Array): string
 }
 
-let installed: HelmProgram | undefined
+let getInstalled: (() => HelmProgram) | undefined
 
 /** The simulation has no I/O, so the entry points that run on Node.js call this. */
-export function setHelmProgram(program: HelmProgram): void {
-  installed = program
+export function setHelmProgram(getProgram: () => HelmProgram): void {
+  getInstalled = getProgram
 }
 
 /** @throws {UsageError} In a browser. */
 export function getHelmProgram(): HelmProgram {
-  if (installed !== undefined) return installed
+  if (getInstalled !== undefined) return getInstalled()
   throw new UsageError(
     'cluster.helm runs the real helm command, which needs Node.js. In a browser, apply the rendered manifests.',
   )

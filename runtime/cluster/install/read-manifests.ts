@@ -25,12 +25,8 @@ import type { ResolvedClusterOptions } from '#runtime/cluster-state/options/opti
 import type { Manifests, ManifestsOrPaths } from '#runtime/cluster-state/queries/resource-types'
 import { flattenManifestLists } from '#runtime/cluster-state/topology/dump'
 import type { ApplyOptions } from './install.ts'
+import { InvalidManifestError } from './invalid-manifest-error.ts'
 import { groupPathsAndTexts, isManifestPath, type ManifestGroup, readManifestPaths } from './manifest-paths.ts'
-
-/** Thrown when manifests cannot be parsed or do not match their schema. No object has been applied. */
-export class InvalidManifestError extends Error {
-  override name = 'InvalidManifestError'
-}
 
 function parseTexts(
   texts: readonly ManifestText[],

@@ -22,7 +22,7 @@ import type { CommandContext, KubectlTransport } from '../commands/transport.ts'
 import { RealClusterError } from '../real-connection/connection.ts'
 import type { RealSession } from '../real-connection/session.ts'
 import type { ClusterClock } from '../time/clock.ts'
-import type { ObservedControlPlane } from '../waits/waiting.ts'
+import type { ObservedControlPlane } from '../waits/status-freshness.ts'
 
 const INTERRUPT_TIMEOUT_MS = 60_000
 

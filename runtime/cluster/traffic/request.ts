@@ -24,7 +24,7 @@ import {
   listFiredGeneratedFaults,
   mayHaveGeneratedFaults,
 } from '../waits/default-limits.ts'
-import type { ObservedControlPlane } from '../waits/waiting.ts'
+import type { ObservedControlPlane } from '../waits/status-freshness.ts'
 import { DEFAULT_TIMEOUT_MS, type RequestOptions, readTrafficContext, startRequest, type Traffic } from './traffic.ts'
 import type { TrafficCluster } from './traffic-source.ts'
 

@@ -50,8 +50,8 @@ import { listHostsWithNetwork, listTrafficSources } from '#runtime/cluster-state
 import { getControlPlaneEndpoint } from '#runtime/cluster-state/topology/topology'
 import { OUTSIDE_SOURCE } from '#runtime/cluster-state/topology/traffic-nodes'
 import { noteAwaitedAddresses } from '../waits/awaited-addresses.ts'
+import type { ObservedControlPlane } from '../waits/status-freshness.ts'
 import type { TrackedQueries } from '../waits/tracked-queries.ts'
-import type { ObservedControlPlane } from '../waits/waiting.ts'
 
 /** The part of a `Cluster` that traffic needs. */
 export interface TrafficCluster extends ReadableCluster {

@@ -13,7 +13,8 @@ import { isEvaluatingCondition } from '#runtime/actor-system/handles/reads'
 import { getClusterObservers } from '#runtime/faults/observers'
 import { type FaultState, hasTakenEffect, listScheduledFaults } from '#runtime/faults/schedule'
 import type { AdvanceOptions } from '../time/clock.ts'
-import type { ObservedControlPlane, ResolvedLimit } from './waiting.ts'
+import type { ObservedControlPlane } from './status-freshness.ts'
+import type { ResolvedLimit } from './waiting.ts'
 
 /** How long an outage may outlast its fault: the kubelet's longest restart back-off. */
 export const RECOVERY_MS = 300_000

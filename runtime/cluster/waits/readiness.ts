@@ -20,7 +20,8 @@ import { diagnose } from '#runtime/cluster-state/diagnosis/diagnose'
 import { createLiveReader } from '#runtime/cluster-state/diagnosis/live-reader'
 import { diagnoseProbeKill, diagnoseWorkload } from '#runtime/cluster-state/diagnosis/workloads'
 import { describeEtcdProblems } from '#runtime/cluster-state/queries/etcd-status'
-import { addLabel, type ReadLog } from '#runtime/cluster-state/queries/read-log'
+import { addLabel } from '#runtime/cluster-state/queries/label'
+import type { ReadLog } from '#runtime/cluster-state/queries/read-log'
 import { getObjectCondition, hasTrueCondition } from '#runtime/cluster-state/queries/views'
 import {
   assessClusterWorkloads,
@@ -29,16 +30,8 @@ import {
 } from '#runtime/cluster-state/queries/workload-coverage'
 import { getContainerStatuses, WORKLOAD_RESOURCES, type Workload } from '#runtime/cluster-state/queries/workloads'
 import { Deadline } from './default-limits.ts'
-import {
-  isFullWindow,
-  MAX_WINDOW_MS,
-  MIN_WINDOW_MS,
-  type ObservedControlPlane,
-  resolveWait,
-  STATUS_LAG_MS,
-  StatusFreshness,
-  type WaitOptions,
-} from './waiting.ts'
+import { type ObservedControlPlane, StatusFreshness } from './status-freshness.ts'
+import { isFullWindow, MAX_WINDOW_MS, MIN_WINDOW_MS, resolveWait, STATUS_LAG_MS, type WaitOptions } from './waiting.ts'
 
 /** The part of `Cluster` that readiness needs. */
 export interface ObservedCluster extends Omit<WorkloadSource, 'system'>, ObservedControlPlane {

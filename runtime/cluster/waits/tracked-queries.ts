@@ -25,7 +25,7 @@ import { listWatchEvents, type WatchEvent } from '#runtime/cluster-state/queries
 import type { FaultNameListener } from '#runtime/faults/injector'
 import { LEASES } from '../time/idle-time.ts'
 import { noteAwaitedAddresses } from './awaited-addresses.ts'
-import type { ObservedControlPlane } from './waiting.ts'
+import type { ObservedControlPlane } from './status-freshness.ts'
 
 /** Learns which names a test uses, so that a misspelled one cannot pass. */
 export interface QueryListener<Cluster> extends FaultNameListener {

@@ -5,7 +5,7 @@ import { rejectArgumentsBeyondIndex } from '#actor-model/options/arguments'
 import { formatSimulatedTime } from '#actor-model/options/duration'
 import { parseOptions } from '#actor-model/options/parse'
 import { listOf, openObject } from '#actor-model/options/schema'
-import { addLabel } from '#runtime/cluster-state/queries/read-log'
+import { addLabel } from '#runtime/cluster-state/queries/label'
 import type { Explanation } from '../changes/types.ts'
 import type { FaultPeriod } from '../trace/trace.ts'
 

@@ -17,7 +17,7 @@ import type {
 } from '#runtime/cluster/config/custom-experiment'
 import { WaitTimeoutError } from '#runtime/cluster/waits/checked-waits'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
-import { isClusterError } from '#runtime/testing/engine/errors'
+import { isClusterError } from '#runtime/testing/engine/evaluation/classify-error'
 import { createScriptScope } from '#runtime/testing/engine/script/script-scope'
 import type { DeployedApplication } from '../deployed-application.ts'
 import type { TolerableHarm } from '../observation/observation.ts'

@@ -5,8 +5,8 @@
  */
 
 import { groupBy } from '#actor-model/base/collections'
+import { mergeSimulatorAssumptions } from '#api/assumptions/assumption'
 import { compareStrings } from '#base/collections/compare'
-import { mergeSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
 import { toSeconds } from '../downtime/table.ts'
 import type { Downtime, DowntimeExperiment } from '../downtime/types.ts'
 import type { ComparisonRow, MeasuredRange, VariantComparison, VariantMeasurement, VariantRange } from './types.ts'

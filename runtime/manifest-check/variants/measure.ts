@@ -1,7 +1,7 @@
 /** Measures the downtime of one variant with five seeds, and finds out why a figure is missing. */
 
+import { mergeSimulatorAssumptions } from '#api/assumptions/assumption'
 import type { ResolvedCheckSettings } from '#runtime/cluster/config/check-settings'
-import { mergeSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
 import type { Task } from '#runtime/testing/engine/task'
 import { judge, type Warning } from '#runtime/testing/engine/verdict'
 import { getWorkloadId, type RunOutcome } from '../change/compare-with-base.ts'

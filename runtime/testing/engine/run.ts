@@ -12,6 +12,7 @@
  * for users.
  */
 
+import { mergeSimulatorAssumptions } from '#api/assumptions/assumption'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { isWarningOn, type WarningId } from '#runtime/cluster/config/warnings'
 import { ManifestRejectedError } from '#runtime/cluster/install/apply-objects'
@@ -19,7 +20,6 @@ import { isManifestRefusal, listRejectedObjects } from '#runtime/cluster/install
 import { markAwaitedAddresses } from '#runtime/cluster/waits/awaited-addresses'
 import { rejectUnmodelled } from '#runtime/cluster/waits/checked-waits'
 import { listWorkloads } from '#runtime/cluster/waits/readiness'
-import { mergeSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
 import { learnCluster } from '#runtime/inspection/redaction/cluster-redactor'
 import { findTestRedactor } from '#runtime/inspection/redaction/redact'
 import { describeNeverMet } from '#runtime/lint/references/objects'
@@ -27,7 +27,8 @@ import { listMachineRuns } from './coverage/machines.ts'
 import { NameTracker } from './coverage/names.ts'
 import { Diagnostics } from './diagnostics/diagnostics.ts'
 import { countFaultsOnUserCode } from './diagnostics/fault-targets.ts'
-import { classifyError, RunEndedError } from './errors.ts'
+import { RunEndedError } from './errors.ts'
+import { classifyError } from './evaluation/classify-error.ts'
 import { GeneratedFaults } from './faults/generated-faults.ts'
 import { type FrontEnd, USER_TEST } from './front-end.ts'
 import { describeLateFailure } from './look-ahead/late-failures.ts'

@@ -18,6 +18,8 @@ import { formatSimulatedTime } from '#actor-model/options/duration'
 import { parseOptions } from '#actor-model/options/parse'
 import { listOf, openObject } from '#actor-model/options/schema'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import { mergeSimulatorAssumptions } from '#api/assumptions/assumption'
+import { describeFault, type Fault } from '#on-demand/runtime/faults/kinds'
 import {
   type Coverage as BaseCoverage,
   type DiagnosticFields,
@@ -27,9 +29,8 @@ import {
   type VerdictStatus,
 } from '#runtime/actor-system/simulation/verdict'
 import { getWarningLevel, parseWarningId, type WarningId, type WarningLevels } from '#runtime/cluster/config/warnings'
-import { mergeSimulatorAssumptions } from '#runtime/cluster-state/queries/assumptions'
-import { addLabel, type ConditionReads } from '#runtime/cluster-state/queries/read-log'
-import { describeFault, type Fault } from '#runtime/faults/kinds'
+import { addLabel } from '#runtime/cluster-state/queries/label'
+import type { ConditionReads } from '#runtime/cluster-state/queries/read-log'
 import type { Explanation } from '#runtime/inspection/changes/types'
 import { formatCauses, formatFaults } from '#runtime/inspection/explanations/format'
 import type { ConflictingOperation, FaultPeriod } from '#runtime/inspection/trace/trace'
@@ -684,6 +685,10 @@ export function makeInconclusive(result: RunResult, reasons: readonly Diagnostic
   const inconclusive = [...reasons.map((reason) => ({ ...reason, details })), ...result.inconclusive]
   return { ...result, failures, inconclusive }
 }
+
+export const hasFailed = ({ result }: { readonly result: RunResult }): boolean => result.failures.length > 0
+export const hasPassed = ({ result }: { readonly result: RunResult }): boolean =>
+  result.failures.length + result.inconclusive.length === 0
 
 /** Marks a run that has not got to what it was meant to check. See `RunResult.skipReason`. */
 export const skipRun = (result: RunResult, skipReason: string): RunResult => ({

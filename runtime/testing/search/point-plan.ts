@@ -11,18 +11,9 @@ import { uniqueBy } from '#actor-model/base/collections'
 import { listSpawnedActors } from '#runtime/actor-system/handles/spawned'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { type Fault, getTimerTrigger } from '#runtime/faults/kinds'
-import {
-  createWarning,
-  type PointCoverage,
-  type RunResult,
-  selectFiredFaults,
-  type Warning,
-} from '../engine/verdict.ts'
+import { type PointCoverage, type RunResult, selectFiredFaults } from '../engine/verdict.ts'
 import { type FaultSite, listSites } from './systematic/fault-points.ts'
 import { WriteObserver } from './systematic/writes.ts'
-
-/** How many points a whole test tries by default. */
-export const DEFAULT_BUDGET = 60
 
 /** The observation of the user's code in a run without faults. */
 export interface SiteObservation {
@@ -104,23 +95,4 @@ export function countPoints(results: readonly RunResult[], total: number): Point
   const tried = judged.filter((result) => selectFiredFaults(result).length > 0).length
   const skipped = results.length - judged.length
   return { tried, unfired: judged.length - tried, ...(skipped > 0 && { skipped }), total }
-}
-
-export const formatPointCoverage = ({ tried, total }: PointCoverage): string =>
-  `${tried} of ${total} fault ${total === 1 ? 'point' : 'points'}`
-
-/** Says how to try the points for which the budget did not suffice, if there are any. */
-export function warnOfUntriedPoints(points: PointCoverage): Warning[] {
-  const { tried, unfired, skipped = 0, total } = points
-  const withoutRun = total - tried - unfired - skipped
-  if (withoutRun <= 0) return []
-  return [
-    createWarning({
-      id: 'untried-faults',
-      property: 'fault points',
-      message: `Only ${tried} of ${total} possible faults at the calls and timers of your code were tested.`,
-      why: `Each fault needs a run of its own, and the \`budget\` option ended the test before the other ${withoutRun}.`,
-      fix: `to test them all, set budget: ${total} (--budget ${total}).`,
-    }),
-  ]
 }

@@ -32,6 +32,7 @@ import {
   type Coverage,
   type Diagnostic,
   getDiagnosticKey,
+  hasFailed,
   judge,
   type RunResult,
   type TestDiagnostics,
@@ -282,10 +283,6 @@ export function* runSearchJob<F, R extends FinishedRun, K>(
     ...(endsSearch && keep && { run: keep(run) }),
   }
 }
-
-export const hasFailed = ({ result }: Pick<SearchJobResult, 'result'>): boolean => result.failures.length > 0
-export const hasPassed = ({ result }: Pick<SearchJobResult, 'result'>): boolean =>
-  result.failures.length + result.inconclusive.length === 0
 
 /** Returns a key that is equal for runs that have failed with the same set of problems. */
 export function getHarmKey({ failures: [failure] }: Pick<RunResult, 'failures'>): string {

@@ -17,12 +17,11 @@ import { DEFAULT_SEED } from '#actor-model/base/random'
 import { deriveRandom } from '#actor-model/contract'
 import { checkArguments } from '#actor-model/options/arguments'
 import { type Duration, toMilliseconds } from '#actor-model/options/duration'
-import { describeExceededLimit, LIMITS } from '#actor-model/options/limits'
-import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#actor-model/options/parse'
+import { parseOptions, positiveMillisecondsSchema } from '#actor-model/options/parse'
 import { UsageError } from '#actor-model/options/usage-error'
-import { closedObject, listOf, oneOf, wholeNumber } from '#base/schema'
+import { closedObject } from '#base/schema'
 import type { Cluster } from '#runtime/cluster/cluster'
-import { FAULT_KINDS, type Fault } from '#runtime/faults/kinds'
+import type { Fault } from '#runtime/faults/kinds'
 import {
   DEFAULT_RANDOM_FAULT_KINDS,
   drawFirstOffsetMs,
@@ -35,34 +34,23 @@ import { listProgramNames } from '#runtime/faults/user-code'
 import { requireFaultOnUserCode } from '../engine/diagnostics/fault-targets.ts'
 import type { FaultGenerator } from '../engine/faults/generated-faults.ts'
 import type { FinishedRun } from '../engine/run.ts'
-import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.ts'
+import type { CommonRunOptions } from '../engine/run-options.ts'
 import { type Task, toTaskFunction } from '../engine/task.ts'
 import {
   type Coverage,
   createWarning,
+  hasFailed,
+  hasPassed,
   selectFiredFaults,
   toInconclusiveReason,
   type WarningInput,
 } from '../engine/verdict.ts'
 import { executeScenario, type RunScenarioOptions, type Scenario, scenarioSchema } from '../scenario/scenario.ts'
-import {
-  countPoints,
-  DEFAULT_BUDGET,
-  observeSites,
-  orderPoints,
-  type SiteObservation,
-  warnOfUntriedPoints,
-} from './point-plan.ts'
+import { DEFAULT_BUDGET, warnOfUntriedPoints } from './budget.ts'
+import { checkScenarioEntries, EMPTY_FAULT_KINDS_MESSAGE } from './option-entries.ts'
+import { countPoints, observeSites, orderPoints, type SiteObservation } from './point-plan.ts'
 import { measureRandomFaults } from './random-coverage.ts'
-import {
-  hasFailed,
-  hasPassed,
-  runSearch,
-  type SearchJob,
-  type SearchJobResult,
-  type SearchStrategy,
-  type SearchVerdict,
-} from './search.ts'
+import { runSearch, type SearchJob, type SearchJobResult, type SearchStrategy, type SearchVerdict } from './search.ts'
 
 /** The options of `checkScenario`. They correspond to the flags of `orrery test`. */
 export interface CheckScenarioOptions extends CommonRunOptions {
@@ -236,26 +224,6 @@ const FIRST_BATCH_OF_SEEDS = 10_000
 function planRandomJobs(firstSeed: number, seeds: number, finished: number): SearchJob[] {
   const length = Math.min(seeds - finished, Math.max(FIRST_BATCH_OF_SEEDS, finished))
   return Array.from({ length }, (_, i) => ({ part: 'random', seed: firstSeed + finished + i }))
-}
-
-const TOO_MANY_SEEDS_MESSAGE = describeExceededLimit(LIMITS.seeds, 'Use fewer seeds.')
-const EMPTY_FAULT_KINDS_MESSAGE = "must not be empty. List some kinds, or use faults: 'none' to run without faults."
-
-const faultKindsSchema = v.pipe(
-  listOf(oneOf([...FAULT_KINDS, 'all', 'pods'])),
-  v.check((kinds) => kinds.length > 0, EMPTY_FAULT_KINDS_MESSAGE),
-)
-
-export const checkScenarioEntries = {
-  ...runOptionsSchema.entries,
-  budget: v.optional(wholeNumber(0)),
-  seeds: v.optional(v.pipe(wholeNumber(1), v.maxValue(LIMITS.seeds.max, TOO_MANY_SEEDS_MESSAGE))),
-  seed: v.optional(wholeNumber(0)),
-  faults: v.optional(
-    v.lazy((input) => (Array.isArray(input) ? faultKindsSchema : oneOf(['all', 'default', 'none', 'pods']))),
-  ),
-  every: v.optional(durationSchema),
-  until: v.optional(durationSchema),
 }
 
 const faultProfileSchema = closedObject({

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { traceCluster } from '#cli/inspector/report'
-import { toRecordedFailure } from '#cli/testing/runs/recording-setup'
+import { toRecordedFailure } from '#cli/testing/runs/recorded-failure'
 import { ReadLog } from '#runtime/cluster-state/queries/read-log'
 import { listChanges } from '#runtime/inspection/changes/changes'
 import { explainRun, findDefaultSelection, findOpeningStep } from '#runtime/inspection/summaries/summary'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { traceCluster } from '#cli/inspector/report'
-import { toRecordedFailure } from '#cli/testing/runs/recording-setup'
+import { toRecordedFailure } from '#cli/testing/runs/recorded-failure'
 import { formatFailure } from '#cli/testing/runs/verdict'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'

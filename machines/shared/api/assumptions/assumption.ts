@@ -34,3 +34,15 @@ export const recordSimulatorAssumption = (use: SimulationGapOccurrence): RecordD
 
 export const formatObjectId = (kind: string, { namespace, name }: ApiObject['metadata']): string =>
   namespace ? `${kind}/${namespace}/${name}` : `${kind}/${name}`
+
+/** Combines the assumptions of several runs, keeping each once. */
+export function mergeSimulatorAssumptions(
+  ...lists: readonly (readonly SimulatorAssumption[])[]
+): readonly SimulatorAssumption[] {
+  const byKey = new Map<string, SimulatorAssumption>()
+  for (const assumption of lists.flat()) {
+    const key = getSimulatorAssumptionKey(assumption)
+    if (!byKey.get(key)?.isAwaited) byKey.set(key, assumption)
+  }
+  return [...byKey.values()]
+}

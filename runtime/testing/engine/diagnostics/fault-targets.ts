@@ -3,7 +3,7 @@
  * fault is one that a search has injected, and its `hits` are the parts of the user's code that it has affected.
  */
 import type { Cluster } from '#runtime/cluster/cluster'
-import { addLabel } from '#runtime/cluster-state/queries/read-log'
+import { addLabel } from '#runtime/cluster-state/queries/label'
 import { canHit, isKilling } from '#runtime/faults/aim'
 import { CALL_FAULT_KINDS } from '#runtime/faults/program-calls'
 import type { RandomFaultKind } from '#runtime/faults/random'

@@ -9,13 +9,13 @@ import { UsageError } from '#actor-model/options/usage-error'
 import type { ResourceInfo } from '#api/schema/schema'
 import { withoutReportingReads } from '#runtime/actor-system/handles/reads'
 import type { Cluster } from '#runtime/cluster/cluster'
-import type { StatusFreshness } from '#runtime/cluster/waits/waiting'
+import type { StatusFreshness } from '#runtime/cluster/waits/status-freshness'
 import { type Attempt, evaluateClusterPredicate, NoDataError } from '#runtime/cluster-state/condition'
 import type { ObjectMirror } from '#runtime/cluster-state/queries/object-mirror'
 import { listScheduledFaults } from '#runtime/faults/schedule'
 import type { NameTracker } from '../coverage/names.ts'
 import { Reads } from '../coverage/reads.ts'
-import { describeAssertion, RunEndedError } from '../errors.ts'
+import { describeFailedAssertion, RunEndedError } from '../errors.ts'
 
 /**
  * A condition: a synchronous function that looks at the cluster and returns a boolean. It may return `undefined`, as
@@ -202,9 +202,6 @@ export class Condition extends Reads {
   }
 }
 
-export const NEVER_TRUE_REMARK =
-  'never true, so nothing was checked; make the condition return a boolean, or wrap a block of assertions in passes(…)'
-
 /**
  * Fails the run if `result` violates an `always`, with a report of what the condition has read.
  *
@@ -237,9 +234,6 @@ export function throwIfViolated(
   if (failedAssertion !== undefined) error.cause = failedAssertion
   throw error
 }
-
-export const describeFailedAssertion = (error: unknown): string =>
-  `The condition threw: ${describeAssertion(error).message}`
 
 /** The handle that `always` returns, with which a test can stop requiring the condition. */
 export interface AlwaysHandle {

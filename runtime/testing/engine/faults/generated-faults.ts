@@ -9,7 +9,7 @@
 
 import { formatSimulatedTime, toMilliseconds } from '#actor-model/options/duration'
 import type { Cluster } from '#runtime/cluster/cluster'
-import { addLabel } from '#runtime/cluster-state/queries/read-log'
+import { addLabel } from '#runtime/cluster-state/queries/label'
 import { type Fault, getAnyTrigger, getFaultBehaviour } from '#runtime/faults/kinds'
 import { getClusterObservers } from '#runtime/faults/observers'
 import { type FaultHandle, type FaultState, getStartMs, hasTakenEffect, nameChosenPods } from '#runtime/faults/schedule'

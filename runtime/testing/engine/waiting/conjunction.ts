@@ -2,7 +2,7 @@
  * A wait for `eventually` conditions that must hold together, such as those of a model's active states. A scenario's
  * wait has only one. A condition's window is its stability window: the time for which it must stay true.
  */
-import type { StatusFreshness } from '#runtime/cluster/waits/waiting'
+import type { StatusFreshness } from '#runtime/cluster/waits/status-freshness'
 import { RunEndedError } from '../errors.ts'
 import type { EventuallyCondition } from './eventually.ts'
 

@@ -19,7 +19,8 @@ import { isEvaluatingCondition, withoutReportingReads } from '#runtime/actor-sys
 import type { Cluster } from '#runtime/cluster/cluster'
 import { POLL_ALLOWANCE_MS, PollTimer } from '#runtime/cluster/waits/poll-timer'
 import { describeRestarts, describeUnmetCondition, findRestartedWorkload } from '#runtime/cluster/waits/readiness'
-import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#runtime/cluster/waits/waiting'
+import { type StatusFreshness } from '#runtime/cluster/waits/status-freshness'
+import { describeTimeout, isFullWindow, type ResolvedWait } from '#runtime/cluster/waits/waiting'
 import { type Attempt, describeLastAttempt } from '#runtime/cluster-state/condition'
 import { bindDefaultNamespace } from '#runtime/cluster-state/names/default-namespace'
 import { describeEtcdProblems } from '#runtime/cluster-state/queries/etcd-status'
@@ -446,9 +447,6 @@ export class EventuallyCondition {
     return this.definition.replaceFailure?.(error) ?? error
   }
 }
-
-export const describeTimeout = (within: ResolvedWait['within'], wasTrue: boolean): string =>
-  `not within ${within}${wasTrue ? ': the condition became true, but did not stay true' : ''}`
 
 /** Whether a fault of a search is in effect and has a known end, so that an `eventually` can wait for that end. */
 function isActiveGeneratedFault({ owner, status, endsAtMs, outlastsCall }: ScheduledFault, nowMs: number): boolean {

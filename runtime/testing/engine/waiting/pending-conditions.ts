@@ -18,7 +18,7 @@
  */
 
 import type { Cluster } from '#runtime/cluster/cluster'
-import { StatusFreshness } from '#runtime/cluster/waits/waiting'
+import { StatusFreshness } from '#runtime/cluster/waits/status-freshness'
 import { RunEndedError } from '../errors.ts'
 import type { GeneratedFaults } from '../faults/generated-faults.ts'
 import { Conjunction } from './conjunction.ts'

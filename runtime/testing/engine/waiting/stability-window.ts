@@ -8,7 +8,8 @@
 import { formatElapsedTime } from '#actor-model/options/duration'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { computeDefaultWindowMs } from '#runtime/cluster/waits/readiness'
-import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#runtime/cluster/waits/waiting'
+import { type StatusFreshness } from '#runtime/cluster/waits/status-freshness'
+import { MAX_WINDOW_MS, MIN_WINDOW_MS } from '#runtime/cluster/waits/waiting'
 
 /** The clock skips only after a longer quiet period than this, so an estimate always follows the last change of a pod. */
 const ESTIMATE_INTERVAL_MS = 10_000

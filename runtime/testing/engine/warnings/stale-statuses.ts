@@ -1,6 +1,6 @@
 /** Warns of an `always` or a `runUntil` that has read a status which nothing was updating. */
 
-import type { StatusFreshness } from '#runtime/cluster/waits/waiting'
+import type { StatusFreshness } from '#runtime/cluster/waits/status-freshness'
 import type { Reads } from '../coverage/reads.ts'
 import { mayBeMeant, STALE_STATUS_ADVICE } from '../coverage/stopped-controllers.ts'
 import type { Condition } from '../evaluation/condition.ts'

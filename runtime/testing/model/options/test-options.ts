@@ -28,16 +28,17 @@ import {
   stringSchema,
   wholeNumber,
 } from '#base/schema'
+import { createCluster } from '#on-demand/runtime/cluster/create'
+import { type ClusterOptions, parseClusterOptions } from '#on-demand/runtime/cluster-state/options/options'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { withConfiguredWarnings } from '#runtime/cluster/config/warnings'
-import { createCluster } from '#runtime/cluster/create'
 import { type WaitOptions, waitEntries } from '#runtime/cluster/waits/waiting'
-import { type ClusterOptions, parseClusterOptions } from '#runtime/cluster-state/options/options'
 import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent } from '../../graph/machine-model.ts'
 import { GRAPH_OPTIONS } from '../../graph/search.ts'
 import { isWildcard } from '../../graph/step.ts'
-import { type CheckScenarioOptions, checkScenarioEntries } from '../../search/seeds.ts'
-import { type ExploreFaultsOptions, exploreFaultsEntries } from '../../search/systematic/explore-faults.ts'
+import { checkScenarioEntries, systematicEntries } from '../../search/option-entries.ts'
+import type { CheckScenarioOptions } from '../../search/seeds.ts'
+import type { ExploreFaultsOptions } from '../../search/systematic/explore-faults.ts'
 import type { GivenPath } from '../paths/given-paths.ts'
 import { isTimerEvent } from '../paths/path.ts'
 import type { PayloadArbitrary } from '../paths/payloads.ts'
@@ -449,7 +450,7 @@ const modelFieldsSchema = closedObject({
   length: v.optional(wholeNumber(1)),
   payloads: v.optional(mapOf(v.lazy((input) => (Array.isArray(input) ? samplesSchema : arbitrarySchema)))),
   ...v.omit(v.object(checkScenarioEntries), ['settles']).entries,
-  ...v.pick(v.object(exploreFaultsEntries), SYSTEMATIC_OPTIONS).entries,
+  ...systematicEntries,
   systematic: v.optional(booleanSchema),
   test: v.optional(functionSchema),
   realTimeout: v.optional(millisecondsSchema),

@@ -23,7 +23,7 @@ import {
   type PlannedStep,
   removeRepeatedPaths,
 } from '../paths/path.ts'
-import { hasTimers } from '../timers/timed-step.ts'
+import { hasTimers } from '../timers/has-timers.ts'
 import { type AnswerRow, AnswerTable, type Reaction } from './answer-table.ts'
 
 /** The limits on pairs of snapshots: in one search, and in all the fruitless searches for one type of event. */

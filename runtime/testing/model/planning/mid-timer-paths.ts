@@ -15,7 +15,7 @@ import {
   type PlannedStep,
 } from '../paths/path.ts'
 import { listStepTransitions } from '../steps/step-claims.ts'
-import { hasTimers } from '../timers/timed-step.ts'
+import { hasTimers } from '../timers/has-timers.ts'
 
 /** Returns a path for each transition that leaves a timer pending, restarted or not, and for each such timer. */
 export function planMidTimerPaths(test: ParsedModelTest, source: PathSource): PlannedPath[] {

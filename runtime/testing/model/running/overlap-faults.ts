@@ -3,7 +3,7 @@
  * does not wait for the end of a fault that has struck the work of `request`.
  */
 
-import { type Fault, getAnyTrigger } from '#runtime/faults/kinds'
+import { type Fault, getAnyTrigger } from '#on-demand/runtime/faults/kinds'
 import { createRequirement, type RunResult, skipRun, type WarningInput } from '../../engine/verdict.ts'
 import type { FaultSite } from '../../search/systematic/fault-points.ts'
 import type { ParsedModelTest } from '../options/test-options.ts'

@@ -10,8 +10,16 @@
  */
 
 import { UsageError } from '#actor-model/options/usage-error'
+import { type Fault, getAnyTrigger } from '#on-demand/runtime/faults/kinds'
+import { orderPoints } from '#on-demand/runtime/testing/search/point-plan'
+import { runLocalSearch, type SearchStrategy } from '#on-demand/runtime/testing/search/search'
+import { type CheckScenarioOptions, createFaultPlanStrategy } from '#on-demand/runtime/testing/search/seeds'
+import {
+  createWriteFaultStrategy,
+  type ExploreFaultsOptions,
+} from '#on-demand/runtime/testing/search/systematic/explore-faults'
+import { createClusterUnderTest } from '#on-demand/runtime/testing/search/systematic/system-under-test'
 import type { Cluster } from '#runtime/cluster/cluster'
-import { type Fault, getAnyTrigger } from '#runtime/faults/kinds'
 import { parseRunOptions } from '../../engine/run-options.ts'
 import { type Task, toTaskFunction } from '../../engine/task.ts'
 import {
@@ -23,12 +31,8 @@ import {
   type TestDiagnostics,
 } from '../../engine/verdict.ts'
 import type { RunScenarioOptions } from '../../scenario/scenario.ts'
-import { DEFAULT_BUDGET, orderPoints } from '../../search/point-plan.ts'
-import { runLocalSearch, type SearchStrategy } from '../../search/search.ts'
-import { type CheckScenarioOptions, createFaultPlanStrategy } from '../../search/seeds.ts'
-import { type FaultCount, type FaultCoverage, UNTRIED_FAULTS } from '../../search/systematic/coverage.ts'
-import { createWriteFaultStrategy, type ExploreFaultsOptions } from '../../search/systematic/explore-faults.ts'
-import { createClusterUnderTest } from '../../search/systematic/system-under-test.ts'
+import { DEFAULT_BUDGET, UNTRIED_FAULTS } from '../../search/budget.ts'
+import type { FaultCount, FaultCoverage } from '../../search/systematic/coverage.ts'
 import type { ParsedModelTest } from '../options/test-options.ts'
 import type { PlannedPath } from '../paths/path.ts'
 import { findCluster, type PathOutcome } from './path-run.ts'
@@ -66,10 +70,9 @@ export function planModelPoints(
   outcomes: readonly Pick<PathOutcome, 'sites'>[],
   { faults, budget = DEFAULT_BUDGET }: Pick<ParsedModelTest, 'faults' | 'budget'>,
 ): ModelPoints {
-  const all = orderPoints(
-    outcomes.flatMap(({ sites = [] }) => sites),
-    faults,
-  )
+  // Only a run on a cluster has sites.
+  const found = outcomes.flatMap(({ sites = [] }) => sites)
+  const all = found.length === 0 ? [] : orderPoints(found, faults)
   const allowed = all.slice(0, budget)
   const byPath = outcomes.map(({ sites = [] }) => {
     const own = new Set(sites.flatMap((site) => site.faults))

@@ -9,10 +9,10 @@
  * - A generated fault is one that a fault search has injected.
  */
 
-import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
+import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { toMilliseconds } from '#actor-model/options/duration'
 import { isEvaluatingCondition } from '#runtime/actor-system/handles/reads'
-import { formatStatePath, listStateNodes } from '#runtime/actor-system/statechart/coverage'
+import { formatStatePath } from '#runtime/actor-system/statechart/coverage'
 import { getActiveStates } from '#runtime/actor-system/statechart/xstate-internals'
 import { resolveWait } from '#runtime/cluster/waits/waiting'
 import type { RunEndedError } from '../../engine/errors.ts'
@@ -44,9 +44,6 @@ export interface TimerState {
 
 /** Returns the conditions of a snapshot's active states, each named by its key in `states`. */
 type ListConditions = (snapshot: AnyMachineSnapshot) => readonly EventuallyRequest[]
-
-export const hasTimers = (machine: AnyStateMachine): boolean =>
-  listStateNodes(machine).some(({ after }) => after.length > 0)
 
 /**
  * Advances time until half of the delay has passed for the timer that may fire first.

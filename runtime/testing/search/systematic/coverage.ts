@@ -22,19 +22,15 @@ import {
   createDiagnostic,
   createWarning,
   type Diagnostic,
+  hasFailed,
+  hasPassed,
   selectFiredFaults,
   toInconclusiveReason,
   type Verdict,
   type Warning,
 } from '../../engine/verdict.ts'
-import {
-  type EarlierFaults,
-  formatRunCount,
-  hasFailed,
-  hasPassed,
-  type SearchJobResult,
-  type SearchStrategy,
-} from '../search.ts'
+import { UNTRIED_FAULTS } from '../budget.ts'
+import { type EarlierFaults, formatRunCount, type SearchJobResult, type SearchStrategy } from '../search.ts'
 import { type AcceptedFinding, type AcceptedFindingUse, describeAcceptedFinding } from './accepted.ts'
 import { getSystematicKind } from './fault-points.ts'
 import { UNJUDGED_RUN } from './observed-run.ts'
@@ -262,9 +258,6 @@ function describeUncoveredRuns(results: readonly WriteResult[]): readonly string
       : []),
   ]
 }
-
-/** The `property` field of the diagnostic that the budget did not allow all faults to be tried. */
-export const UNTRIED_FAULTS = 'untried faults'
 
 /**
  * Reports the faults that the run limit (`budget`) left untried. Untried single faults make the verdict inconclusive,

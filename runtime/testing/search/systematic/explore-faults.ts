@@ -4,28 +4,21 @@ import * as v from 'valibot'
 import { groupBy } from '#actor-model/base/collections'
 import { rejectExtraArguments } from '#actor-model/options/arguments'
 import type { Duration } from '#actor-model/options/duration'
-import { parseOptions, positiveMillisecondsSchema } from '#actor-model/options/parse'
+import { parseOptions } from '#actor-model/options/parse'
 import { listOf } from '#actor-model/options/schema'
 import { UsageError } from '#actor-model/options/usage-error'
 import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { closedObject } from '#base/schema'
 import { mergeWarningLevels } from '#runtime/cluster/config/warnings'
 import { getRole, resolveComponentName, selectsInstance } from '#runtime/cluster-state/names/component-name'
-import { nameSchema, wholeNumberSchema } from '#runtime/faults/definition'
+import { wholeNumberSchema } from '#runtime/faults/definition'
 import { OPERATOR_CONTROLLER } from '#runtime/faults/senders'
 import { listProgramNames } from '#runtime/faults/user-code'
-import { addWarnings } from '../../engine/verdict.ts'
+import { addWarnings, hasFailed, hasPassed } from '../../engine/verdict.ts'
 import { executeScenario, type Scenario } from '../../scenario/scenario.ts'
-import {
-  getHarmKey,
-  hasFailed,
-  hasPassed,
-  runSearch,
-  type SearchJob,
-  type SearchStrategy,
-  type SearchVerdict,
-} from '../search.ts'
-import { type CheckScenarioOptions, checkScenarioEntries } from '../seeds.ts'
+import { checkScenarioEntries, systematicEntries } from '../option-entries.ts'
+import { getHarmKey, runSearch, type SearchJob, type SearchStrategy, type SearchVerdict } from '../search.ts'
+import type { CheckScenarioOptions } from '../seeds.ts'
 import { type AcceptedFinding, acceptedFindingsSchema, warnOfUnusedAcceptedFindings } from './accepted.ts'
 import { countFaults, type FaultCoverage, summarizeSearch, type WriteFindings, type WriteResult } from './coverage.ts'
 import { getSystematicKind } from './fault-points.ts'
@@ -94,14 +87,10 @@ const everyKindSchema = v.pipe(
 
 export const exploreFaultsEntries = {
   ...v.omit(v.object(checkScenarioEntries), ['every', 'until']).entries,
-  controllers: v.optional(v.pipe(listOf(nameSchema), v.minLength(1, 'must not be empty'))),
+  ...systematicEntries,
   faults: v.optional(v.lazy((input) => (input === 'default' || input === 'all' ? everyKindSchema : kindsSchema))),
-  depth: v.optional(v.picklist([1, 2]), 2),
   budget: v.optional(wholeNumberSchema(1)),
   accepted: v.optional(acceptedFindingsSchema),
-  faultDuration: v.optional(positiveMillisecondsSchema, '30s'),
-  compareFinalState: v.optional(v.boolean(), true),
-  ignoredFields: v.optional(v.array(v.string())),
 }
 const optionsSchema = closedObject(exploreFaultsEntries)
 

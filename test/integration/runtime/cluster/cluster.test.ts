@@ -5,7 +5,7 @@ import { replayRecording } from '#runtime/actor-system/replay/record'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { KubectlError } from '#runtime/cluster/commands/kubectl-result'
 import { createCluster } from '#runtime/cluster/create'
-import { InvalidManifestError } from '#runtime/cluster/install/read-manifests'
+import { InvalidManifestError } from '#runtime/cluster/install/invalid-manifest-error'
 import { WaitTimeoutError } from '#runtime/cluster/waits/checked-waits'
 
 const base = createCluster({ nodes: 1 })

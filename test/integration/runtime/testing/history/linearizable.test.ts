@@ -1,7 +1,7 @@
 import { expect, expectTypeOf, test } from 'vitest'
 import { assign, createMachine } from 'xstate'
 import { traceCluster } from '#cli/inspector/report'
-import { toRecordedFailure } from '#cli/testing/runs/recording-setup'
+import { toRecordedFailure } from '#cli/testing/runs/recorded-failure'
 import { createCluster } from '#runtime/cluster/create'
 import type { Traffic, TrafficOptions } from '#runtime/cluster/traffic/traffic'
 import { drawTimeline } from '#runtime/inspection/pictures/draw'

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import type { ApiProfile } from '#api/schema/schema'
 import type { ApiObject } from '#protocol/objects'
-import { InvalidManifestError, readLocatedManifests } from '#runtime/cluster/install/read-manifests'
+import { InvalidManifestError } from '#runtime/cluster/install/invalid-manifest-error'
+import { readLocatedManifests } from '#runtime/cluster/install/read-manifests'
 import { profile } from '#test/support/profile'
 
 const createConfigMap = () => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { mode: 'old' } })

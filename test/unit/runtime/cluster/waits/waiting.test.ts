@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { Cluster } from '#runtime/cluster/cluster'
-import { StatusFreshness } from '#runtime/cluster/waits/waiting'
+import { StatusFreshness } from '#runtime/cluster/waits/status-freshness'
 import { resolveClusterOptions } from '#runtime/cluster-state/options/options'
 
 /** A wait that begins at time 0 and revision 1, with one node whose lease was written at that revision. */

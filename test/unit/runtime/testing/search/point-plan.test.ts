@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import type { Fault } from '#runtime/faults/kinds'
 import { createRunResult } from '#runtime/testing/engine/verdict'
-import { countPoints, formatPointCoverage, orderPoints, warnOfUntriedPoints } from '#runtime/testing/search/point-plan'
+import { formatPointCoverage, warnOfUntriedPoints } from '#runtime/testing/search/budget'
+import { countPoints, orderPoints } from '#runtime/testing/search/point-plan'
 
 const createSite = (key: string, fields = {}) => ({
   key,

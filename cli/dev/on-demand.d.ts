@@ -1,0 +1,1 @@
+export declare function parseOnDemandImports(code: string): { path: string; names: string[] }[]
