@@ -60,7 +60,7 @@ const REPLACEMENT_CHARACTER = '\ufffd'
 /** Lists the assumptions that are known when the container starts. */
 export function listStartupGaps(container: Container & UnknownAddresses): readonly ContainerSimulationGap[] {
   const { origin, annotations, metadata, image, command = [], args = [] } = container.config
-  const { assumption, behaviour, profile } = container.program
+  const { assumption, behaviour, profile, startFailure } = container.program
   const errors = listBehaviourAnnotationErrors(getBehaviourAnnotation(annotations, metadata.name))
   const gaps = errors.map((detail): ContainerSimulationGap => ({ feature: 'invalid-profile', detail }))
   if (behaviour.program !== undefined && behaviour.dependsOn?.length)
@@ -70,6 +70,7 @@ export function listStartupGaps(container: Container & UnknownAddresses): readon
     })
   for (const detail of container.unknownAddresses ?? []) gaps.push({ feature: 'dependency-address', detail })
   if (assumption !== undefined) gaps.push(assumption)
+  if (startFailure?.isDoubtful) gaps.push({ feature: 'server-start', detail: startFailure.cause })
   gaps.push(...listImageVersionGaps(container.config))
   const uncounted = listUncountedUsage(image, [...command, ...args].join(' '))
     .filter((field) => profile[field] === undefined)

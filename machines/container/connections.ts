@@ -57,13 +57,18 @@ const runsOnlyNodeProcesses = ({ nodeProgram, servers, processes }: ContainerCon
 
 type ConnectionResult = readonly [Partial<ContainerContext>, ConnectionOutcome, readonly Effect[]]
 
+/** Whether the program listens on the port only for clients that call a loopback address. */
+export const isLocalPort = ({ program }: ContainerContext, port: number): boolean =>
+  program.localPorts?.includes(port) === true
+
 /** @param request Undefined if the client only connects. */
 export function handleConnection(
   context: ContainerContext,
-  port: number,
+  { port, isLoopback }: { readonly port: number; readonly isLoopback: boolean },
   request: LoggedRequest | undefined,
   clock: HostClock,
 ): ConnectionResult {
+  if (!isLoopback && isLocalPort(context, port)) return [{}, 'refused', []]
   const [change, outcome, effects] = connectToProgram(context, port, request, clock)
   if (typeof outcome === 'string') return [change, outcome, effects]
   const response = request?.method === 'HEAD' ? { ...outcome, body: '' } : outcome

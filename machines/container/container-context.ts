@@ -63,6 +63,7 @@ import {
 } from './program.ts'
 import { findRequestCosts } from './request-costs.ts'
 import type { PendingContainerCaller, QueuedResponse, ResponseDue } from './responses.ts'
+import { failsAtStart } from './server-start.ts'
 import { reportVolumeChanges, type VolumeHolders, withVolumeChange } from './shared-volumes.ts'
 import {
   detectShellIdleLoop,
@@ -280,7 +281,8 @@ export function startMainProcess(context: ContainerContext, clock: HostClock): A
 /** A `command` replaces the entry point, which is what gives a database its passwords. */
 function runEntryPoint(context: ContainerContext): ReturnType<typeof startDatabase> {
   const { image, command: [name, ...commandArgs] = [], args = [] } = context.config
-  if (name !== undefined && !isEntryPoint(name)) return { changes: [], gaps: [] }
+  const hasOwnCommand = name !== undefined && !isEntryPoint(name)
+  if (hasOwnCommand || failsAtStart(context.program)) return { changes: [], gaps: [] }
   const getVariables = () => getProcessEnvironment(context).variables
   return startDatabase({ image, args: [...commandArgs, ...args], getVariables, files: context.shell.files })
 }

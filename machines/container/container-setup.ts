@@ -64,6 +64,7 @@ import type { ProcessReport } from './node-process/types.ts'
 import { createStartErrorStatus, getProgramExit, getStopSignal } from './program.ts'
 import { passPauseToAddon, spawnProgramActors } from './program-actors.ts'
 import type { PendingContainerCaller, ResponseDue } from './responses.ts'
+import { noteStartFailure } from './server-start.ts'
 import {
   abandonCalls,
   answerHeldRequests,
@@ -190,6 +191,7 @@ export const containerSetup = setup({
     'report container exited': effect((context, event, delivery) => [
       ...reportExit(context, delivery),
       ...noteProgramExit(context, event, delivery),
+      ...noteStartFailure(context.program, context.config, delivery.self),
     ]),
     'resume script': updateWithEffects((context, _, clock) => resumeContainerScript(context, clock)),
     'record program exit': update((context, _, clock) => {

@@ -30,6 +30,7 @@ import {
 } from './files.ts'
 import { findDatabaseImage, findMissingPasswordVariable, listImageVolumes } from './images/databases.ts'
 import { findImageFacts, startsBuiltInServer } from './images/lookup.ts'
+import { failsAtStart, type StartedServer, startServer } from './server-start.ts'
 import { findDatabasePing, isDatabaseClient } from './shell/commands/database-pings.ts'
 import { parseSignalName } from './shell/commands/system.ts'
 import { isExecutionDenied } from './shell/permissions.ts'
@@ -39,19 +40,11 @@ import { classifyUnsimulatedProgram, isBaseImageTool } from './shell/unknown.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
 import { DEFAULT_PATH } from './shell/variables.ts'
 import { addShellScripts, getProgramImage, locatePackage, resolveImageCommand } from './start/image.ts'
-import {
-  findConfiguredPorts,
-  findStartupError,
-  findStockServer,
-  listStockFiles,
-  type ServerLaunch,
-  type StockServer,
-} from './web/stock-servers.ts'
+import { listStockFiles } from './web/stock-servers.ts'
 
-export interface ContainerProgram {
+export interface ContainerProgram extends StartedServer {
   readonly runs: 'script' | 'behaviour' | 'nothing'
   readonly argv: readonly string[]
-  readonly behaviour: ResolvedImageBehaviour
   /** The fields of `behaviour` that the user has set. They also take precedence over a script. */
   readonly profile: Partial<ImageProfile>
   /** Set if the command is a file that the container's user may not execute. */
@@ -60,10 +53,6 @@ export interface ContainerProgram {
   readonly initError?: string
   /** Whether the program may write files that the simulator does not know. */
   readonly writesUnknownFiles?: boolean
-  /** Set if the program is a well-known web server in its default configuration. */
-  readonly webServer?: StockServer
-  /** Set if the program fails when another process listens on this port. */
-  readonly exclusivePort?: number
   /** In a system pod, the role of the cluster component that this container runs. */
   readonly role?: string
   /** Where the package of the user's own program is. */
@@ -105,11 +94,15 @@ export function resolveContainerProgram(
   const isDenied = isExecutionDenied({ files, settings }, argv[0] ?? '', config.workingDir)
   const program = { argv, behaviour, profile, ...(isDenied && { isDenied }) }
   const runs = chooseRunner(program, config, files)
-  if (runs !== 'behaviour') return { ...program, runs }
+  if (runs === 'nothing') return { ...program, runs }
+  const launch = { config, argv, files, isDiskFull, uid: resolveUser(settings).uid }
+  const user = { describesProgram: describesProgram(profile), describesPorts: profile.serves !== undefined }
+  const server = startServer(behaviour, launch, user)
+  if (runs === 'script') return { ...program, runs, behaviour: server.behaviour }
   const unknownProgram = findProgramAssumption(builtIn, config, argv, mayBeInVolume(argv, files, config.workingDir))
-  const assumption = describesProgram(profile) ? undefined : (unknownProgram ?? findPasswordAssumption(config))
-  const webServer = describeWebServer(program, { config, argv, files, isDiskFull, uid: resolveUser(settings).uid })
-  return { ...program, runs, assumption, writesUnknownFiles: unknownProgram !== undefined, ...webServer }
+  const isAssumed = !user.describesProgram && !failsAtStart(server)
+  const assumption = isAssumed ? (unknownProgram ?? findPasswordAssumption(config)) : undefined
+  return { ...program, ...server, runs, assumption, writesUnknownFiles: unknownProgram !== undefined }
 }
 
 /** An option, a URL or another path after a space. */
@@ -138,33 +131,6 @@ function resolveContainerProfile(
   const isRegular = config.origin?.field.includes('.containers[') ?? true
   if (profile.dependsOn === undefined || hasOwnAnnotation || isRegular) return profile
   return { ...profile, dependsOn: resolveUserProfile(behaviours, image, command, '').dependsOn ?? [] }
-}
-
-const FAILED_START_MS = 10
-
-/** Returns what is known of a well-known web server beyond its profile. A program that the user describes starts. */
-function describeWebServer(
-  { behaviour, profile }: Pick<ContainerProgram, 'behaviour' | 'profile'>,
-  launch: ServerLaunch,
-): Partial<ContainerProgram> {
-  const mayFail = !describesProgram(profile)
-  const error = mayFail ? findStartupError(launch) : undefined
-  if (error !== undefined) {
-    const logs = [{ afterMs: 0, stream: 'stderr', text: error }] as const
-    return { behaviour: { ...behaviour, logs, exits: { afterMs: FAILED_START_MS, code: 1 } } }
-  }
-  if (profile.serves !== undefined) return {}
-  const webServer = findStockServer(launch)
-  const ports = webServer === undefined ? findConfiguredPorts(launch) : [webServer.port]
-  // A `containerPort` opens nothing, but another process in the pod may listen on it.
-  const isAlone = launch.config.origin?.hasCompanion !== true
-  const served = ports && isAlone ? { behaviour: { ...behaviour, serves: ports.map((port) => ({ port })) } } : {}
-  if (webServer === undefined) return served
-  return {
-    ...served,
-    webServer: { ...webServer, isClusterPartial: behaviour.assumesPartialCluster },
-    ...(mayFail && { exclusivePort: webServer.port }),
-  }
 }
 
 function resolveNodeStart(program: ProgramReference, config: ContainerConfig, files: ContainerFileSystem) {

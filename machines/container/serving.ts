@@ -39,6 +39,7 @@ import {
   answerForProgram,
   type ConnectionOutcome,
   handleConnection,
+  isLocalPort,
   isServedByProfile,
   logRequest,
   ownsPort,
@@ -114,7 +115,8 @@ export function handleContainerProbe(
   const canForward = context.network !== undefined && probe.kind !== 'grpc'
   if (canForward && !isOwnHost(context, probe.host)) return forwardProbe(context, caller, probe)
   const webRequest = probe.kind === 'http' ? toProbeWebRequest(context, probe) : undefined
-  const [change, response, effects] = handleConnection(context, probe.port, webRequest, clock)
+  const target = { port: probe.port, isLoopback: Boolean(probe.host) }
+  const [change, response, effects] = handleConnection(context, target, webRequest, clock)
   if (canForward && response === 'refused' && !ownsPort(context, probe.port)) {
     const [pending, request] = forwardProbe(context, caller, probe)
     return [{ ...change, ...pending }, [effects, request].flat()]
@@ -468,7 +470,7 @@ export function handleContainerPacket(
   const webRequest = toWebRequest(context, received)
   const [change, response, effects] = received.isAcceptedByProgram
     ? answerForProgram(context)
-    : handleConnection(context, port, webRequest, delivery)
+    : handleConnection(context, { port, isLoopback: received.loopbackIp !== undefined }, webRequest, delivery)
   const isUnanswered = response === 'no-response' && needsAnswer(context, received)
   const held = isUnanswered ? holdIfPaused(context, { request: received }) : {}
   const isCpuAssumed =
@@ -497,7 +499,9 @@ const acceptPacket = (packet: Packet, cause: FailureCause): Effect =>
 function refusePacket(context: ContainerContext, packet: Packet): Effect {
   const otherListeners = [...listNodeProcesses(context), ...packet.otherListeners]
   if (!ownsPort(context, packet.port)) return offerPacketToNextListener({ ...packet, otherListeners })
-  const reason = `${describeServer(context)} is not listening on port ${packet.port}`
+  const reason = isLocalPort(context, packet.port)
+    ? `${describeServer(context)} listens on port ${packet.port} only at a loopback or IPv6 address`
+    : `${describeServer(context)} is not listening on port ${packet.port}`
   return replyToPacket(packet, { kind: 'refused', hop: 'container', reason, object: `Pod/${context.network?.pod}` })
 }
 
@@ -672,7 +676,8 @@ export function handleContainerHttpRequest(
   if (listNodeProcesses(context).length > 0) return forwardHttpRequest(context, caller, request)
   const { method = 'GET', headers, isLoopback: isForwardedPort } = request.message ?? {}
   const webRequest = { method, target: request.path, headers, clientIp: isForwardedPort && '127.0.0.1' }
-  const [change, response, effects] = handleConnection(context, request.port, webRequest, clock)
+  const target = { port: request.port, isLoopback: Boolean(isForwardedPort) }
+  const [change, response, effects] = handleConnection(context, target, webRequest, clock)
   const [answered, replies] = serve(context, { request, caller }, webRequest, [change, response], clock)
   return [answered, [...effects, ...replies]]
 }

@@ -1,6 +1,6 @@
 /**
- * A database image takes its passwords only when it initializes its data. The volume keeps their hashes, so that a later
- * start with other passwords can be reported.
+ * A database image takes its passwords only when it initializes its data. The volume keeps their hashes and the data's
+ * version, so that a later start with other passwords can be reported, and one of another version can fail.
  */
 
 import { hashString, type RecordDiagnosticNoteEffect } from '#actor-model/contract'
@@ -76,10 +76,11 @@ export function startDatabase({ image, args, getVariables, files }: DatabaseStar
     return password === undefined ? [] : { ...password, id: names[0] as string }
   })
   const stored = listVolumeMarks(location.mount, 'database').find((mark) => mark.path === location.path)?.entry
+  const { dataVersion } = database
   if (stored === undefined) {
     const passwordHashes = Object.fromEntries(passwords.map(({ id, hash }) => [id, hash]))
-    const mark = setVolumeMark(location, 'database', { ...DIRECTORY_ENTRY, passwordHashes })
-    return { changes: passwords.length === 0 ? [] : [mark], gaps: [] }
+    const mark = setVolumeMark(location, 'database', { ...DIRECTORY_ENTRY, content: dataVersion ?? '', passwordHashes })
+    return { changes: passwords.length === 0 && dataVersion === undefined ? [] : [mark], gaps: [] }
   }
   const changed = passwords.filter(({ id, hash }) => (getOwnProperty(stored.passwordHashes, id) ?? hash) !== hash)
   const gaps = changed.map(
@@ -89,7 +90,9 @@ export function startDatabase({ image, args, getVariables, files }: DatabaseStar
       detail: `${variable} differs from the password with which the volume ${location.mount.volume} was initialized`,
     }),
   )
-  return { changes: [], gaps }
+  // A server that has started on the data of another version is assumed to have had that data upgraded.
+  const isUpgraded = dataVersion !== undefined && dataVersion !== stored.content
+  return { changes: isUpgraded ? [setVolumeMark(location, 'database', { ...stored, content: dataVersion })] : [], gaps }
 }
 
 /** Returns the changes by which a volume forgets the databases in a directory that has been emptied or removed. */

@@ -27,7 +27,7 @@ spec:
     spec:
       tolerations: [{ operator: Exists, effect: NoExecute, tolerationSeconds: 5 }]
       initContainers: [{ name: init, image: succeeds }]
-      containers: [{ name: db, image: postgres, volumeMounts: [{ name: data, mountPath: /data }] }]
+      containers: [{ name: db, image: postgres, env: [{ name: POSTGRES_PASSWORD, value: example }], volumeMounts: [{ name: data, mountPath: /data }] }]
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }`

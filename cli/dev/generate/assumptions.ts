@@ -23,6 +23,7 @@ const SUBJECTS: Readonly<Record<string, readonly SimulationGapId[]>> = {
     'image-user',
     'image-volume',
     'database-password',
+    'server-start',
     'stored-password',
     'bind-address',
     'pull-credentials',

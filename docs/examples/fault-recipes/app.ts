@@ -11,7 +11,7 @@ export interface AppSettings {
 
 export const createApp = ({ replicas = 2, container, otherObjects = [] }: AppSettings): Manifest[] => [
   { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { THEME: 'dark' } },
-  ...createServer('db', 1, 5432, { image: 'postgres:17' }),
+  ...createServer('db', 1, 5432, { image: 'postgres:17', env: [{ name: 'POSTGRES_PASSWORD', value: 'example' }] }),
   ...createServer('web', replicas, 80, {
     image: 'registry.example/web:1',
     readinessProbe: { httpGet: { port: 80 }, periodSeconds: 2 },

@@ -2,9 +2,10 @@
  * One row for each stock image. `types.ts` explains the fields, and `lookup.ts` how a name finds its row. A row without
  * a `profile` says nothing about the image's program, which therefore counts as unknown.
  */
-import { NGINX_SERVER } from './nginx.ts'
-import { describePostgres } from './postgres.ts'
-import type { BuiltInProfile, StockImage } from './types.ts'
+import { findLastOption, listenOn, mountsAny, readVariable } from './launch.ts'
+import { NGINX_SERVER, startNginx } from './nginx.ts'
+import { describePostgres, startPostgres } from './postgres.ts'
+import type { BuiltInProfile, ImageLaunch, ServerStart, StockImage, Version } from './types.ts'
 
 const MB = 1_000_000
 
@@ -55,7 +56,7 @@ const NGINX: StockImage = {
   repositories: ['docker.io/library/nginx'],
   builtOn: DEBIAN,
   profile: { ...serving(72, [80], 50, 20), user: 0 },
-  server: { process: 'nginx' },
+  server: { process: 'nginx', start: startNginx(80) },
   web: NGINX_SERVER,
 }
 
@@ -64,7 +65,7 @@ const POSTGRES: StockImage = {
   repositories: ['docker.io/library/postgres'],
   builtOn: DEBIAN,
   profile: { ...serving(155, [5_432], 2_000, 100), user: 0 },
-  server: { process: 'postgres' },
+  server: { process: 'postgres', start: startPostgres },
   database: describePostgres,
 }
 
@@ -77,7 +78,31 @@ const MYSQL_PROTOCOL = {
     { userVariables: ['MARIADB_USER', 'MYSQL_USER'], passwordVariables: ['MARIADB_PASSWORD', 'MYSQL_PASSWORD'] },
   ],
 }
+const MYSQL_INIT_VARIABLES = [
+  'MYSQL_ROOT_PASSWORD',
+  'MYSQL_ROOT_PASSWORD_FILE',
+  'MYSQL_ALLOW_EMPTY_PASSWORD',
+  'MYSQL_RANDOM_ROOT_PASSWORD',
+]
 const MYSQL_PASSWORDS = [['MYSQL_ROOT_PASSWORD'], ['MYSQL_PASSWORD']]
+
+/** An option file, a cluster and options such as `--extra-port` open further ports. */
+function startMariaDb(launch: ImageLaunch): ServerStart {
+  const setting = findLastOption(launch, /--port[= ]|-P\s*/) ?? readVariable(launch, 'MYSQL_TCP_PORT')
+  const hasOtherOptions = /--defaults-|wsrep|\w[-_]port\b/.test(launch.argv.join(' '))
+  return listenOn(setting, 3_306, hasOtherOptions || mountsAny(launch, ['/etc/mysql', '/etc/my.cnf', '/etc/my.cnf.d']))
+}
+
+/** A configuration file, TLS, a cluster and a sentinel open further ports. */
+function startRedis(launch: ImageLaunch): ServerStart {
+  const [first] = launch.argv.filter((word, i) => i > 0 || word.startsWith('-'))
+  const hasConfigFile = first !== undefined && !first.startsWith('--')
+  const hasOtherOptions = /--(?:tls-port|cluster-enabled|sentinel|include)\b/.test(launch.argv.join(' '))
+  return listenOn(findLastOption(launch, /--port\s+/), 6_379, hasConfigFile || hasOtherOptions)
+}
+
+/** The tag `8` follows the latest release of version 8. A tag without a version is assumed to have the volume. */
+const hasRedisVolume = ([major = 0, minor = Infinity]: Version): boolean => major < 8 || (major === 8 && minor < 6)
 
 export const STOCK_IMAGES: readonly StockImage[] = [
   // Base images
@@ -177,7 +202,7 @@ export const STOCK_IMAGES: readonly StockImage[] = [
     repositories: ['docker.io/nginxinc/nginx-unprivileged'],
     builtOn: DEBIAN,
     profile: { ...serving(72, [8_080], 50, 20), user: 101 },
-    server: { process: 'nginx' },
+    server: { process: 'nginx', start: startNginx(8_080) },
     web: {
       ...NGINX_SERVER,
       server: { ...NGINX_SERVER.server, port: 8_080 },
@@ -204,13 +229,13 @@ export const STOCK_IMAGES: readonly StockImage[] = [
   {
     source: 'https://github.com/postgis/docker-postgis',
     repositories: ['docker.io/postgis/postgis'],
-    database: describePostgres,
+    builtOn: POSTGRES,
   },
   {
     source: 'https://github.com/pgvector/pgvector',
     repositories: ['docker.io/pgvector/pgvector'],
     versionTag: PG_VERSION_TAG,
-    database: describePostgres,
+    builtOn: POSTGRES,
   },
   {
     source: 'https://github.com/timescale/timescaledb-docker',
@@ -218,30 +243,27 @@ export const STOCK_IMAGES: readonly StockImage[] = [
     otherNames: ['timescaledb-ha'],
     excludedTag: /-bitnami$/,
     versionTag: PG_VERSION_TAG,
-    database: describePostgres,
+    builtOn: POSTGRES,
   },
   {
     source: 'https://github.com/docker-library/mysql',
     repositories: ['docker.io/library/mysql'],
     profile: { ...serving(230, [3_306], 10_000, 1_500), user: 0 },
-    server: { process: 'mysqld' },
+    // MySQL takes its port as MariaDB does, but its plugins open further ports by default.
+    server: { process: 'mysqld', start: (launch) => ({ ...startMariaDb(launch), mayHaveOtherPorts: true }) },
     database: {
       ...MYSQL_PROTOCOL,
       volumes: ['/var/lib/mysql'],
       directory: '/var/lib/mysql',
       passwords: MYSQL_PASSWORDS,
-      initVariables: [
-        'MYSQL_ROOT_PASSWORD',
-        'MYSQL_ROOT_PASSWORD_FILE',
-        'MYSQL_ALLOW_EMPTY_PASSWORD',
-        'MYSQL_RANDOM_ROOT_PASSWORD',
-      ],
+      initVariables: MYSQL_INIT_VARIABLES,
     },
   },
   {
     source: 'https://github.com/MariaDB/mariadb-docker',
     repositories: ['docker.io/library/mariadb'],
-    server: { process: 'mariadbd' },
+    profile: { ...serving(105, [3_306], 5_000, 500), user: 0 },
+    server: { process: 'mariadbd', start: startMariaDb },
     database: {
       ...MYSQL_PROTOCOL,
       volumes: ['/var/lib/mysql'],
@@ -251,6 +273,15 @@ export const STOCK_IMAGES: readonly StockImage[] = [
         ['MARIADB_PASSWORD', 'MYSQL_PASSWORD'],
         ['MARIADB_ROOT_PASSWORD_HASH'],
         ['MARIADB_PASSWORD_HASH'],
+      ],
+      initVariables: [
+        'MARIADB_ROOT_PASSWORD',
+        'MARIADB_ROOT_PASSWORD_FILE',
+        'MARIADB_ROOT_PASSWORD_HASH',
+        'MARIADB_ROOT_PASSWORD_HASH_FILE',
+        'MARIADB_ALLOW_EMPTY_ROOT_PASSWORD',
+        'MARIADB_RANDOM_ROOT_PASSWORD',
+        ...MYSQL_INIT_VARIABLES,
       ],
     },
   },
@@ -272,9 +303,15 @@ export const STOCK_IMAGES: readonly StockImage[] = [
     otherNames: ['redis-stack', 'redis-stack-server'],
     builtOn: DEBIAN,
     profile: { ...serving(45, [6_379], 100, 20), user: 0 },
-    server: { process: 'redis-server' },
+    server: { process: 'redis-server', start: startRedis },
     // Redis reads its password at every start.
-    database: { volumes: ['/data'], directory: '/data', passwords: [], nonHttpPort: 6_379, mayBeCache: true },
+    database: (version) => ({
+      volumes: hasRedisVolume(version) ? ['/data'] : [],
+      directory: '/data',
+      passwords: [],
+      nonHttpPort: 6_379,
+      mayBeCache: true,
+    }),
   },
   {
     source: 'https://github.com/docker-library/memcached',

@@ -99,7 +99,7 @@ export const findImageFacts = memoize((image: string): ImageFacts => {
 const SERVER_COMMANDS: ReadonlySet<string> = new Set(
   STOCK_IMAGES.flatMap(({ server }) => (server === undefined ? [] : (server.command ?? server.process))),
 )
-const ONE_OFF_FLAG = /^(?:-t|-v|--version|--help|--initialize.*)$/i
+const ONE_OFF_FLAG = /^(?:-t|-v|--version|--help|-\?|--describe-config|--initialize.*)$/i
 
 /** Whether a command on a server image starts the server, rather than a client or a configuration check. */
 export function startsBuiltInServer(argv: readonly string[]): boolean {

@@ -1,4 +1,5 @@
 /** The shape of a row in the catalogue of stock images. */
+import type { ContainerConfig } from '#protocol/cri'
 import type { ImageProfile } from '#protocol/workload'
 import type { ContainerFileSystem } from '../files.ts'
 
@@ -39,11 +40,50 @@ export interface StockImage {
   readonly isDataStore?: true
   /** Its size, user, ports and timings. The user's own profile takes precedence. */
   readonly profile?: BuiltInProfile
-  /** The name of its server's process, which is also the command that starts the server, unless `command` differs. */
-  readonly server?: { readonly process: string; readonly command?: string }
+  readonly server?: ImageServer
   /** A function gets the mounts too, with which it can settle what a tag without a version leaves open. */
   readonly database?: DatabaseImage | ((version: Version, mountPaths: readonly string[]) => DatabaseImage)
   readonly web?: WebImage
+}
+
+export interface ImageServer {
+  /** The name of the server's process. */
+  readonly process: string
+  /** The command that starts the server. Default: `process`. */
+  readonly command?: string
+  /** Tells how the server starts in a container. Without it, the ports of `profile` and the `containerPort`s are open. */
+  readonly start?: (launch: ImageLaunch) => ServerStart
+}
+
+/** A container that is about to start. launch.ts has helpers that read it. */
+export interface ImageLaunch {
+  readonly config: ContainerConfig
+  /** The container's `command` and `args`. */
+  readonly argv: readonly string[]
+  readonly files: ContainerFileSystem
+  readonly version: Version
+}
+
+export interface ServerStart {
+  /** Where the server listens. Undefined if nothing is known beyond the row's `profile`. */
+  readonly ports?: readonly number[]
+  /** Those of `ports` that accept connections only from within the pod. */
+  readonly localPorts?: readonly number[]
+  /** Set if `ports` may be incomplete, so that the usual ports and the `containerPort`s stay open too. */
+  readonly mayHaveOtherPorts?: boolean
+  readonly failure?: StartFailure | undefined
+}
+
+/** Why a server exits with the code 1 at its start. */
+export interface StartFailure {
+  /** What the real image prints, without timestamps and long explanations. */
+  readonly log: string
+  /** A clause for findings and for the reports of failed tests. */
+  readonly cause: string
+  /** A sentence that says what to change. */
+  readonly fix: string
+  /** Set if something unknown may prevent the exit. The server then runs, with the assumption `server-start`. */
+  readonly isDoubtful?: boolean
 }
 
 /** A user that the image creates. Of each list of variables, the first that is set applies. */
@@ -78,6 +118,8 @@ export interface DatabaseImage {
   readonly passwords: readonly (readonly string[])[]
   /** To initialize its data, the image needs one of these variables. The first is the usual one. */
   readonly initVariables?: readonly string[]
+  /** The version that it stores with its data, or an empty text if the tag does not tell. */
+  readonly dataVersion?: string
   /** Returns the folder within the data directory, if each node name has data of its own. */
   readonly getNodeFolder?: (variables: Readonly<Record<string, string>>) => string
   /** Set if the paths depend on a version that the tag does not give. */
@@ -95,8 +137,6 @@ export interface WebImage {
   readonly configVariable?: string
   /** Matches the mounts that only add sites, and so leave the paths of the main configuration file in force. */
   readonly siteFolders?: RegExp
-  /** Lists the ports that a mounted configuration opens. Returns undefined unless they are certain. */
-  readonly findPorts?: (files: ContainerFileSystem, defaultPort: number) => number[] | undefined
   readonly pages: Readonly<Record<string, string>>
   /** What the server creates when it starts: the first directory of its cache, and its PID file. */
   readonly writes: { readonly cache?: string; readonly pid: string }

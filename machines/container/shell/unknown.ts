@@ -116,7 +116,8 @@ export function stubUnsimulatedProgram(
   // These run until they are stopped, but listen on no port.
   if (!process.isExec && isEndlessMonitor(tool, argv)) return { on: 'forever' }
   if (PACKAGE_MANAGERS.has(tool)) run.hasOtherPrograms = true
-  if (!process.isUserCommand && mayChangeState) recordUnknownWrites(run)
+  // A probe such as `pg_isready` only looks, and must not put the server's data in doubt.
+  if (!process.isUserCommand && !process.isProbe && mayChangeState) recordUnknownWrites(run)
   // An entry point starts its image's server, wherever the script calls it.
   const isServer = !isShortLived && (isEntryPoint(name) || mayAssumeEntry(run, process))
   if (mayChangeState) markSkippedCommand(run, process, argv, isServer)

@@ -9,7 +9,7 @@ import {
   type MountedVolume,
 } from '../files.ts'
 import { findImageFacts } from '../images/lookup.ts'
-import type { WebImage } from '../images/types.ts'
+import type { StartFailure, WebImage } from '../images/types.ts'
 import type { FileServer } from './static-files.ts'
 
 export interface StockServer extends FileServer {
@@ -46,13 +46,6 @@ const listConfigMounts = ({ configPaths }: WebImage, { mounts }: ContainerFileSy
 const hasConfigVariable = ({ configVariable }: WebImage, { config }: ServerLaunch): boolean =>
   config.envs.some(({ key }) => key === configVariable)
 
-/** Lists the ports of a web server with its own command, if its mounted configuration settles them. */
-export function findConfiguredPorts(launch: ServerLaunch): number[] | undefined {
-  const image = findLaunchedImage(launch)
-  if (image === undefined || hasConfigVariable(image, launch)) return undefined
-  return image.findPorts?.(launch.files, image.server.port)
-}
-
 /** Returns the container's server, unless it has another image, another command or a mounted configuration. */
 export function findStockServer(launch: ServerLaunch): StockServer | undefined {
   const image = findLaunchedImage(launch)
@@ -70,18 +63,25 @@ const keepsWritePaths = ({ siteFolders }: WebImage, { path, files, ownerGroup }:
   ownerGroup !== undefined &&
   files.values().every(({ content }) => !content.includes('_temp_path'))
 
-/** Returns the line with which the server exits if it cannot write its cache or its PID file. */
-export function findStartupError(launch: ServerLaunch): string | undefined {
+const createWriteFailure = (path: string, log: string): StartFailure => ({
+  log,
+  cause: `the web server cannot create ${path}`,
+  fix: `Make ${path.slice(0, path.lastIndexOf('/'))} writable, for example by mounting an emptyDir there.`,
+})
+
+/** Tells how the server exits if it cannot write its cache or its PID file. */
+export function findStartupError(launch: ServerLaunch): StartFailure | undefined {
   const image = findLaunchedImage(launch)
   if (image === undefined) return undefined
   if (!listConfigMounts(image, launch.files).every((mount) => keepsWritePaths(image, mount))) return undefined
   const { cache, pid } = image.writes
   const cacheError = cache && findWriteError(launch, cache)
-  if (cacheError !== undefined) return `nginx: [emerg] mkdir() "${cache}" failed (${cacheError})\n`
+  if (cache && cacheError)
+    return createWriteFailure(cache, `nginx: [emerg] mkdir() "${cache}" failed (${cacheError})\n`)
   const pidError = findWriteError(launch, pid)
   if (pidError === undefined) return undefined
-  if (image.server.kind === 'apache') return `AH00099: could not create ${pid} (${pidError})\n`
-  return `nginx: [emerg] open() "${pid}" failed (${pidError})\n`
+  if (image.server.kind === 'apache') return createWriteFailure(pid, `AH00099: could not create ${pid} (${pidError})\n`)
+  return createWriteFailure(pid, `nginx: [emerg] open() "${pid}" failed (${pidError})\n`)
 }
 
 function findWriteError({ files, uid, isDiskFull }: ServerLaunch, path: string): string | undefined {

@@ -26,7 +26,7 @@ import { getManifestId } from './source-position.ts'
 export const PLACEHOLDER_ANNOTATION = 'orrery.dev/placeholder'
 export const PLACEHOLDER_VALUE = 'placeholder'
 /** The StorageClass of the placeholders for claims. */
-const PLACEHOLDER_CLASS = 'orrery-placeholder'
+export const PLACEHOLDER_CLASS = 'orrery-placeholder'
 /** The classes of Docker Desktop, MicroK8s and OpenEBS whose volumes are directories on a node, as those of k3s are. */
 const HOST_PATH_CLASSES = ['hostpath', 'microk8s-hostpath', 'openebs-hostpath']
 const MAX_CLAIMS_PER_TEMPLATE = 1_000

@@ -5,6 +5,7 @@ import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ContainerContext } from '#machines/container/container-context'
 import { findNodeProcessId } from '#machines/container/node-process/container-side'
 import { findActorStep, PROGRAM_CRASH_TOPIC, type ProgramCrashNote } from '#machines/container/node-process/observation'
+import { START_FAILURE_TOPIC, type StartFailureNote } from '#machines/container/server-start'
 import { objectKey, type Pod } from '#protocol/objects'
 import type { ProgramActorChanged, ProgramCrash } from '#protocol/program'
 import { containerActor } from '#protocol/workload'
@@ -82,6 +83,10 @@ const readCrashNotes = ({ notes }: ActorSystem) => notes.get(PROGRAM_CRASH_TOPIC
 /** @param container The address of a container's actor. */
 export const findProgramCrash = (system: ActorSystem, container: string) =>
   readCrashNotes(system)?.get(container) as ProgramCrashNote | undefined
+
+/** Tells why a stock server has exited at its start, from the address of its container's actor. */
+export const findStartFailure = ({ notes }: ActorSystem, container: string) =>
+  notes.get(START_FAILURE_TOPIC)?.get(container) as StartFailureNote | undefined
 
 /** Lists the latest crash with each message and place. */
 export function listProgramCrashes(system: ActorSystem): ProgramCrashNote[] {

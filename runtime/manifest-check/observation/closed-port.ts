@@ -30,6 +30,8 @@ interface ProbedPort {
 export interface ClosedPort extends ProbedPort {
   /** The ports on which the container listens instead, as far as its image is known. */
   readonly openPorts: readonly number[]
+  /** Whether the container listens on the port, but only for clients within its pod. */
+  readonly isLocal: boolean
 }
 
 const findStatus = (pod: Pod, container: string) => getContainerStatuses(pod).find(({ name }) => name === container)
@@ -82,7 +84,8 @@ function tryPort(original: Cluster, workload: Workload, probed: ProbedPort): Clo
   const { program } = readContext(cluster.system, address) ?? {}
   const served = program?.runs === 'behaviour' ? (program.behaviour.serves ?? []) : []
   const openPorts = new Set(served.map(({ port }) => port))
-  return { ...probed, openPorts: openPorts.has(probed.port) ? [] : [...openPorts] }
+  const isLocal = program?.localPorts?.includes(probed.port) === true
+  return { ...probed, isLocal, openPorts: openPorts.has(probed.port) ? [] : [...openPorts] }
 }
 
 export function findClosedPort(cluster: Cluster, workload: Workload, pod: Pod): ClosedPort | undefined {

@@ -2,6 +2,7 @@
 
 import { getMountedClaims, getPodClaims } from '#api/storage/pod-claims'
 import type { FailedConnection } from '#machines/container/network/types'
+import type { StartFailureNote } from '#machines/container/server-start'
 import { type Event, isTerminating, type Pod } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { KubectlError } from '#runtime/cluster/commands/kubectl-result'
@@ -9,7 +10,12 @@ import { diagnose } from '#runtime/cluster-state/diagnosis/diagnose'
 import { createLiveReader } from '#runtime/cluster-state/diagnosis/live-reader'
 import { findFailedWebhook } from '#runtime/cluster-state/diagnosis/workloads'
 import { getNamespace } from '#runtime/cluster-state/queries/pod-templates'
-import { findProgramCrash, formatCrashCause, toContainerAddress } from '#runtime/cluster-state/queries/programs'
+import {
+  findProgramCrash,
+  findStartFailure,
+  formatCrashCause,
+  toContainerAddress,
+} from '#runtime/cluster-state/queries/programs'
 import { getObjectCondition } from '#runtime/cluster-state/queries/views'
 import { findPodProblem, getContainerStatuses, type Workload } from '#runtime/cluster-state/queries/workloads'
 import { type ClusterView, countRestarts, findReferencedObject } from '../queries/objects.ts'
@@ -42,6 +48,8 @@ export interface Symptoms {
   readonly shortage: Shortage | undefined
   /** The last line in the log of a container that has crashed, or its program's uncaught error. */
   readonly lastLog: { readonly container: string; readonly line: string } | undefined
+  /** Why the server of a stock image exits at its start. */
+  readonly startFailure?: StartFailureNote | undefined
   /** A request that NetworkPolicies deny, if the workload becomes ready without them. */
   readonly deniedRequest?: FailedConnection | undefined
   /** A call of `dependsOn` that fails a probe or the start of a container. */
@@ -195,6 +203,14 @@ function findRejection(cluster: ClusterView, { object }: Workload): Pick<Symptom
   return { rejectedBy: QUOTA_REJECTION.test(blocker.message) ? 'quota' : 'admission', failedWebhook }
 }
 
+function findFailedStart({ system }: Cluster, pod: Pod): StartFailureNote | undefined {
+  return getContainerStatuses(pod)
+    .filter(({ ready }) => !ready)
+    .map(({ state, lastState }) => (state?.terminated ?? lastState?.terminated)?.containerID)
+    .map((id) => (id === undefined ? undefined : findStartFailure(system, toContainerAddress(pod, id))))
+    .find(Boolean)
+}
+
 function readLastLog(cluster: Cluster, { pods }: Workload): Symptoms['lastLog'] {
   for (const pod of pods) {
     const status = getContainerStatuses(pod).find(
@@ -241,6 +257,7 @@ export function observeSymptoms(
     ...findRejection(cluster, workload),
     shortage: findShortage(cluster, workload),
     lastLog: readLastLog(cluster, workload),
+    startFailure: workload.pods.map((each) => findFailedStart(cluster, each)).find(Boolean),
     deniedRequest,
     failedCall,
     closedPort: pod && !isWaiting ? findClosedPort(cluster, workload, pod) : undefined,

@@ -209,7 +209,15 @@ function failsLivenessOrStartup(pod: Pod, cluster: ClusterView): boolean {
 /** A short report shows only the first line of the evidence, so that line names the port. */
 function describeClosedPort({ stuck: { closedPort }, evidence }: Harm<'stuck'>) {
   if (closedPort === undefined) return undefined
-  const { container, probe, port, openPorts } = closedPort
+  const { container, probe, port, openPorts, isLocal } = closedPort
+  if (isLocal)
+    return {
+      evidence: [
+        `container ${container} listens on port ${port} only at a loopback or IPv6 address, but the ${probe} probe asks the pod's IPv4 address`,
+        ...evidence,
+      ],
+      fix: `Make the server listen on all addresses, as with "listen ${port};".`,
+    }
   const instead = openPorts.length > 0 ? `; the image listens on ${openPorts.join(', ')}` : ''
   return {
     evidence: [
@@ -270,11 +278,11 @@ export const containerCrash = defineRule({
     findStuckWorkloads(observation, hasCrashed).map(({ harm }) => ({
       harm,
       evidence: listCrashEvidence(harm.stuck),
-      fix: adviseOnServiceLink(harm.stuck),
+      fix: harm.stuck.startFailure?.fix ?? adviseOnServiceLink(harm.stuck),
     })),
   fix: 'Correct the command. If the real container does not exit, describe its behaviour in the images option.',
   patches: ({ harm, fix }) =>
-    fix && isPatchable(harm.stuck) && supportsRollouts(harm.stuck.workload)
+    fix && !harm.stuck.startFailure && isPatchable(harm.stuck) && supportsRollouts(harm.stuck.workload)
       ? [patchPodSpec({ enableServiceLinks: false })]
       : [],
 })

@@ -50,8 +50,11 @@ export const patchWorkload =
 export const hasCrashed = (stuck: StuckWorkload): boolean =>
   hasReason(stuck, 'Error', 'StartError', 'CrashLoopBackOff', 'BackOff', 'BackoffLimitExceeded')
 
-export const listCrashEvidence = ({ lastLog, evidence }: StuckWorkload): readonly string[] =>
-  lastLog ? [`Container ${lastLog.container} last logged: ${lastLog.line}`, ...evidence] : evidence
+export function listCrashEvidence({ startFailure, lastLog, evidence }: StuckWorkload): readonly string[] {
+  if (startFailure)
+    return [`Container ${startFailure.container} exits at its start: ${startFailure.cause}`, ...evidence]
+  return lastLog ? [`Container ${lastLog.container} last logged: ${lastLog.line}`, ...evidence] : evidence
+}
 
 export const CAPACITY_ASSUMPTION = 'Your cluster has no more capacity than the simulated one.'
 export const SHORTAGE_ASSUMPTIONS: Partial<Record<Shortage, string>> = {

@@ -6,6 +6,7 @@
 import type { Cluster } from '#runtime/cluster/cluster'
 import { describeHiddenVolumes } from './diagnostics/hidden-volumes.ts'
 import { describeMissingOperators, type FailureSubject } from './diagnostics/missing-operators.ts'
+import { describeStartFailures } from './diagnostics/start-failures.ts'
 import { isAuthoringError } from './errors.ts'
 import type { LookAheadPlan } from './look-ahead/plan.ts'
 import {
@@ -89,6 +90,7 @@ export const USER_TEST: FrontEnd = {
   isTestOutcome: (error) => !isAuthoringError(error),
   suggestCauses: (cluster, failure) => [
     ...describeMissingOperators(cluster, failure),
+    ...describeStartFailures(cluster),
     ...describeHiddenVolumes(cluster),
   ],
   lateFailureRemedy: 'set "lookAhead"',

@@ -110,7 +110,7 @@ test.each([
   ['a root image', pod('image: nginx', NON_ROOT), 'CreateContainerConfigError', ''],
   ['an annotated root user', pod('image: app', NON_ROOT, 'user: 0'), 'CreateContainerConfigError', ''],
   ['unprivileged nginx', pod(`image: nginxinc/nginx-unprivileged, ${probe(8080)}`, NON_ROOT), 'ready', ''],
-  ['a declared port of a server', pod(`image: redis, ${PORT}, ${probe(8080)}`), 'ready', ''],
+  ['a declared port of a server', pod(`image: mongo, ${PORT}, ${probe(8080)}`), 'ready', ''],
   ['a declared port of plain nginx', nginxOn8080(), 'unready', 'web-server-port'],
   ['a declared port of nginx with its pages mounted', nginxWith('/usr/share/nginx/html'), 'unready', 'web-server-port'],
   ['a declared port of nginx with a configuration', nginxWith('/etc/nginx/conf.d'), 'ready', ''],

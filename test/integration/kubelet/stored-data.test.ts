@@ -30,9 +30,10 @@ const PGDATA = '/var/lib/postgresql/data'
 
 describe("an image's own volume", () => {
   function survives(cluster: Cluster, image: string, mountPath: string, directory: string): boolean {
-    replacePod(cluster, mountPath, { image })
+    const container = withPassword(image, 'POSTGRES_PASSWORD', 'first')
+    replacePod(cluster, mountPath, container)
     expect(execScript(cluster, 'db', `mkdir -p ${directory}; echo a > ${directory}/f; cat ${directory}/f`)).toBe('a\n')
-    replacePod(cluster, mountPath, { image })
+    replacePod(cluster, mountPath, container)
     return execScript(cluster, 'db', `cat ${directory}/f`) === 'a\n'
   }
 
@@ -81,7 +82,13 @@ describe("an image's own volume", () => {
     [PGDATA, PGDATA, false],
   ])('with a volume at %s and the data in %s, a failure names it: %s', (mountPath, value, expected) => {
     const failing = scenario('fails', { nodes: 1 }, ({ cluster, assert }) => {
-      replacePod(cluster, mountPath, { image: 'postgres:17', env: [{ name: 'PGDATA', value }] })
+      replacePod(cluster, mountPath, {
+        image: 'postgres:17',
+        env: [
+          { name: 'PGDATA', value },
+          { name: 'POSTGRES_PASSWORD', value: 'first' },
+        ],
+      })
       assert.equal(execScript(cluster, 'db', `ls ${PGDATA}`), 'f\n')
     })
     const report = formatDiagnostics(runScenario(failing)).replace(/\s+/g, ' ')

@@ -205,7 +205,11 @@ const storingAt = (mountPath: string) => [
   web(
     { replicas: 1 },
     { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'web' } }] },
-    { image: 'postgres:18.1', volumeMounts: [{ name: 'v', mountPath }] },
+    {
+      image: 'postgres:17.6',
+      env: [{ name: 'POSTGRES_PASSWORD', value: 'example' }],
+      volumeMounts: [{ name: 'v', mountPath }],
+    },
   ),
   claim,
   volumeOn('node-1'),
@@ -639,8 +643,8 @@ export const CAUSE_CASES: readonly CauseCase[] = [
     'data-not-persisted',
     'warning',
     'pod-loss',
-    storingAt('/var/lib/postgresql/data'),
     storingAt('/var/lib/postgresql'),
+    storingAt('/var/lib/postgresql/data'),
   ],
   [
     'sidecar-stops-first',

@@ -34,7 +34,8 @@ test.each([
 
 test('a pod that waits for a database on the lost node is only a note', () => {
   const labels = { app: 'db' }
-  const containers = [{ name: 'db', image: 'postgres:17', ports: [{ containerPort: 5432 }] }]
+  const env = [{ name: 'POSTGRES_PASSWORD', value: 'example' }]
+  const containers = [{ name: 'db', image: 'postgres:17', env, ports: [{ containerPort: 5432 }] }]
   const database = statefulSet({
     replicas: 1,
     selector: { matchLabels: labels },

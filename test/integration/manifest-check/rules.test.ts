@@ -241,7 +241,10 @@ test.each([
 ])("a claim above the image's own volume, with PGDATA %s", (value, fixes) => {
   const database = {
     image: 'postgres:17',
-    env: [{ name: 'PGDATA', value }],
+    env: [
+      { name: 'PGDATA', value },
+      { name: 'POSTGRES_PASSWORD', value: 'example' },
+    ],
     volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql' }],
   }
   const volumeClaimTemplates = [

@@ -7,6 +7,7 @@ import { isCloudDiskDriver } from '#api/storage/drivers'
 import { checkEphemeralClaimOwner, PVC_PROTECTION_FINALIZER } from '#api/storage/pod-claims'
 import { listUsedVolumes } from '#api/storage/used-volumes'
 import { cleanPath } from '#base/clean-path'
+import { PLACEHOLDER_CLASS } from '#manifests/placeholders'
 import type { VolumeSource } from '#protocol/cri/containers'
 import type { core, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
 import { remoteFilesystemActor } from './remote-filesystem.ts'
@@ -74,7 +75,8 @@ export function getVolumeSource(
   const capacity = persistentVolume?.spec?.capacity?.['storage']
   const annotations = persistentVolume?.metadata.annotations ?? {}
   const isNew = (PROVISIONED_BY_ANNOTATION in annotations && !(RESTORED_ANNOTATION in annotations)) || undefined
-  const common = { readOnly, capacity, isNew, gid: parseGid(annotations) }
+  const isPlaceholder = persistentVolume?.spec?.storageClassName === PLACEHOLDER_CLASS
+  const common = { readOnly, capacity, isNew, gid: parseGid(annotations), ...(isPlaceholder && { isPlaceholder }) }
   if (hostPath !== undefined) return { ...toHostPathSource(hostPath, suffix), ...common }
   if (local !== undefined) return { ...toHostPathSource(local, suffix), ...common, supportsFsGroup: true }
   const csiName = persistentVolume && getUniqueVolumeName(persistentVolume)

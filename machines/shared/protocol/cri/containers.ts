@@ -93,6 +93,8 @@ export interface VolumeSource {
   readonly readOnly?: boolean
   /** Set if the volume was provisioned during the simulation. Any other may hold unknown files. */
   readonly isNew?: true | undefined
+  /** Set if the volume stands in for that of a claim which the manifests do not define. */
+  readonly isPlaceholder?: true
   /** The `type` of a hostPath, such as `FileOrCreate`. */
   readonly hostPathType?: string
   /** A cloud's disk belongs to root until an `fsGroup` changes that. */
@@ -213,6 +215,8 @@ export interface ContainerManifestSource {
   readonly runsToCompletion: boolean
   /** Whether `envFrom` reads a placeholder, so that the real container may have more variables. */
   readonly hasUnknownVariables?: boolean
+  /** Whether an optional source of its variables is missing, which the real cluster may have. */
+  readonly lacksOptionalVariables?: boolean
   /** Whether `runAsNonRoot` depends on the image's user. */
   readonly needsNonRootImage?: boolean
   /** Whether the pod has another container, or this one a `postStart` hook, which could open one of its ports. */

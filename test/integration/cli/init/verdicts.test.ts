@@ -37,6 +37,7 @@ const DATABASE = [
     spec: { replicas: 1, ...CLAIM_TEMPLATES },
     container: {
       image: 'postgres:17',
+      env: [{ name: 'POSTGRES_PASSWORD', value: 'example' }],
       ports: [{ containerPort: 5432 }],
       readinessProbe: { tcpSocket: { port: 5432 } },
     },

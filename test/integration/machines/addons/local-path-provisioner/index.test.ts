@@ -13,7 +13,7 @@ spec:
   template:
     metadata: { labels: { app: db } }
     spec:
-      containers: [{ name: db, image: postgres:17, volumeMounts: [{ name: data, mountPath: /data }] }]
+      containers: [{ name: db, image: postgres:17, env: [{ name: POSTGRES_PASSWORD, value: example }], volumeMounts: [{ name: data, mountPath: /data }] }]
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }

@@ -7,7 +7,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, type TestContext, test, vi } from 'vitest'
 import { SortedMap } from '#actor-model/base/sorted-map'
 import { toNginxPattern } from '#machines/addons/ingress/ingresses/paths'
 import { applyRewriteTarget } from '#machines/addons/ingress/proxy/rewrites'
@@ -15,7 +15,7 @@ import { createTextFile, emptyFileSystem, type MountedVolume } from '#machines/c
 import { formatAccessLine } from '#machines/container/web/access-log'
 import { type FileServer, serveStaticFile } from '#machines/container/web/static-files'
 import { formatBindError, getBindAttempts } from '#machines/container/web/stock-servers'
-import { NGINX_PORT_CASES } from '#test/support/nginx-ports'
+import { NGINX_ADDRESS_CASES, NGINX_ERROR_CASES, NGINX_PORT_CASES } from '#test/support/nginx-ports'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { canIsolate, toUnshareArguments } from '#test/support/real-kubernetes'
 
@@ -135,9 +135,9 @@ test.for([
 function writeImageConfiguration(folder: string, mounts: readonly MountedVolume[]): void {
   function write(name: string, content: string): void {
     mkdirSync(dirname(join(folder, name)), { recursive: true })
-    writeFileSync(join(folder, name), content.replace('http {', `events {} http { ${LOCAL_PATHS}`))
+    writeFileSync(join(folder, name), content.replace('http {', `http { ${LOCAL_PATHS}`))
   }
-  write('nginx.conf', 'http { include conf.d/*.conf; }')
+  write('nginx.conf', 'events {} http { include conf.d/*.conf; }')
   write('conf.d/default.conf', 'server { listen 80; }')
   for (const name of ['mime.types', 'fastcgi_params']) write(name, readFileSync(`/etc/nginx/${name}`, 'utf8'))
   for (const { path, subPath, files } of mounts) {
@@ -147,17 +147,35 @@ function writeImageConfiguration(folder: string, mounts: readonly MountedVolume[
   }
 }
 
+/** Starts nginx in a network of its own, and then runs a script there. */
+async function runBesideNginx(context: TestContext, mounts: readonly MountedVolume[], script: string) {
+  skipUnlessInstalled(context, 'nginx', spawnSync(NGINX, ['-v']).status === 0)
+  if (!canIsolate()) context.skip('unshare cannot create a network namespace')
+  const { folder } = await prepare()
+  writeImageConfiguration(folder, mounts)
+  const nginx = [NGINX, '-p', folder, '-c', 'nginx.conf', '-e', 'error.log', '-g', 'user root; pid pid;']
+  // nginx binds its ports before it detaches, and ends with its PID namespace.
+  const command = ['unshare', '--pid', '--fork', 'sh', '-c', `"$@" && ${script}`, 'sh', ...nginx]
+  const result = spawnSync('unshare', toUnshareArguments(command), { encoding: 'utf8', timeout: 20_000 })
+  return { ...result, stderr: result.stderr.replaceAll(folder, '/etc/nginx') }
+}
+
+test.for(NGINX_ERROR_CASES)('nginx exits in the same way with %s', async ([, mounts, error], context) => {
+  const { status, stderr } = await runBesideNginx(context, mounts, 'true')
+  expect([status, stderr]).toEqual([1, `nginx: [emerg] ${error}\n`])
+})
+
+test.for(NGINX_ADDRESS_CASES)('nginx accepts the same clients with %s', async ([, mounts, isReachable], context) => {
+  // 127.0.0.2 stands for the pod's address: only a socket for all IPv4 addresses accepts it.
+  const script = "if bash -c ': </dev/tcp/127.0.0.2/81'; then echo true; else echo false; fi"
+  const { stdout, stderr } = await runBesideNginx(context, mounts, script)
+  expect(stdout, stderr).toBe(`${isReachable}\n`)
+})
+
 test.for(NGINX_PORT_CASES.filter(([, , ports]) => ports))(
   'nginx listens on the same ports with %s',
   async ([, mounts, ports], context) => {
-    skipUnlessInstalled(context, 'nginx', spawnSync(NGINX, ['-v']).status === 0)
-    if (!canIsolate()) context.skip('unshare cannot create a network namespace')
-    const { folder } = await prepare()
-    writeImageConfiguration(folder, mounts)
-    const nginx = [NGINX, '-p', folder, '-c', 'nginx.conf', '-e', 'error.log', '-g', 'user root; pid pid;']
-    // nginx binds its ports before it detaches, and ends with its PID namespace.
-    const command = ['unshare', '--pid', '--fork', 'sh', '-c', '"$@" && cat /proc/net/tcp*', 'sh', ...nginx]
-    const { stdout, stderr } = spawnSync('unshare', toUnshareArguments(command), { encoding: 'utf8', timeout: 20_000 })
+    const { stdout, stderr } = await runBesideNginx(context, mounts, 'cat /proc/net/tcp*')
     const listening = [...stdout.matchAll(/:(\w{4}) 0+:0000 0A /g)].map(([, port = '']) => Number.parseInt(port, 16))
     expect(new Set(listening), stderr).toEqual(new Set(ports))
   },

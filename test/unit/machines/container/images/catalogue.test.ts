@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { STOCK_IMAGES } from '#machines/container/images/catalogue'
+import { findDatabaseImage } from '#machines/container/images/databases'
 import { findImageFacts } from '#machines/container/images/lookup'
 
 test.each([
@@ -69,4 +70,25 @@ test('each row cites its source, and is found by each of its repositories', () =
     expect(source).toMatch(/^https:\/\//)
     for (const repository of repositories) expect(findImageFacts(repository).source, repository).toBe(source)
   }
+})
+
+test.each([
+  ['redis:7.4', ['/data']],
+  ['redis:8.4.2', ['/data']],
+  ['redis:8.6-alpine', []],
+  ['redis:8.10', []],
+  ['redis:8', []],
+  ['postgis/postgis:17-3.5', ['/var/lib/postgresql/data']],
+  ['bitnamilegacy/mysql:8', []],
+])('%s declares the volumes %j', (image, volumes) => {
+  expect(findDatabaseImage(image, () => [])?.volumes).toEqual(volumes)
+})
+
+test.each([
+  ['mariadb:11', [3_306]],
+  ['pgvector/pgvector:pg17', [5_432]],
+  ['postgis/postgis:17-3.5', [5_432]],
+  ['timescale/timescaledb:latest-pg17', [5_432]],
+])('%s serves the ports %j', (image, ports) => {
+  expect(findImageFacts(image).profile?.serves?.map(({ port }) => port)).toEqual(ports)
 })
