@@ -17,5 +17,7 @@ import { createPoolWorker, POOL_NAME } from '../testing/warm-pool/pool.ts'
  * export default defineConfig({ test: { isolate: false, pool: warmPool() } })
  */
 export function warmPool(): PoolRunnerInitializer {
+  // A `UsageError` would make Vitest's main process load the actor system.
+  if (arguments.length > 0) throw new TypeError('warmPool takes no arguments. Write pool: warmPool().')
   return { name: POOL_NAME, createPoolWorker }
 }

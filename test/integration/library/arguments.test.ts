@@ -6,6 +6,7 @@ import * as nodeTestLibrary from '#cli/public-api/node-test'
 import * as testingLibrary from '#cli/public-api/testing'
 import * as vitestLibrary from '#cli/public-api/vitest/index'
 import { matchers } from '#cli/public-api/vitest/matchers'
+import * as poolLibrary from '#cli/public-api/vitest-pool'
 import { SnapshotStore } from '#cli/serve/snapshots'
 import * as diagramsLibrary from '#runtime/public-api/diagrams'
 import * as library from '#runtime/public-api/index'
@@ -118,6 +119,7 @@ const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
       testModel: [checkedLater(modelTest)],
     },
   },
+  './vitest-pool': { subject: poolLibrary, rows: { warmPool: { exempt: 'it throws a TypeError; see below' } } },
   './node-test': {
     subject: nodeTestLibrary,
     rows: { checkTest: [checkedLater({})], scenarioTest: scenarioTestRow, testModel: [checkedLater(modelTest)] },
@@ -390,6 +392,10 @@ const OBJECTS: Readonly<Record<string, Subject>> = {
     },
   },
 }
+
+test('warmPool refuses options', () => {
+  expect(() => Reflect.apply(poolLibrary.warmPool, undefined, [{}])).toThrow('warmPool takes no arguments')
+})
 
 test('every entry point that exports functions is in the table', () => {
   const entryPoints = Object.keys(packageJson.exports).filter(

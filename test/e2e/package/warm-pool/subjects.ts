@@ -132,6 +132,21 @@ scenarioTest('has one replica', cluster, ({ waitForReady, deployment }) => {
     edit: (passes) => ({ 'k8s/web.yaml': toDeployment('web', toAnswer(passes)) }),
   },
   {
+    name: 'model',
+    files: {
+      'main.test.ts': `import { testModel } from 'kube-orrery/vitest'
+import { createMachine } from 'xstate'
+import step from './step.ts'
+testModel({
+  machine: createMachine({ id: 'lamp', initial: 'off', states: { off: { on: { press: 'on' } }, on: {} } }),
+  setup: () => ({ level: 0 }),
+  events: { press: (lamp) => void (lamp.level += step) },
+  states: { off: (lamp) => lamp.level === 0, on: (lamp) => lamp.level === 1 },
+})`,
+    },
+    edit: (passes) => ({ 'step.ts': `export default ${toAnswer(passes)}` }),
+  },
+  {
     name: 'chart',
     needsHelm: true,
     files: {
