@@ -154,18 +154,13 @@ function isSynced(caches: InformerCaches, backend: Backend, group: TargetGroup):
   return inputs?.backend === backend && (!readsPods || inputs.pods === caches.pods)
 }
 
-/**
- * Starts an actor for each new endpoint, and tells the others whether their endpoints are still ready.
- *
- * @param changedKey Names the only group that can be out of date, if the caches are those of the last sync.
- */
-export function syncTargets(table: TargetTable, changedKey?: string): ActionResult<TargetTable> {
+/** Starts an actor for each new endpoint, and tells the others whether their endpoints are still ready. */
+function syncGroup(table: TargetTable, backend: Backend, previous: TargetGroup) {
   const { caches } = table
-  let { targetGroups } = table
   let { lastTargetId } = table
   const effects: Effect[] = []
 
-  function startTarget(backend: Backend, endpoint: Endpoint, start: TargetStart): TrackedTarget {
+  function startTarget(endpoint: Endpoint, start: TargetStart): TrackedTarget {
     const { routeId, service } = backend
     const { id: controller, name: controllerName, removeAfterMs } = backend.controller
     const { addAfterMs, isInitial, check } = start
@@ -188,64 +183,64 @@ export function syncTargets(table: TargetTable, changedKey?: string): ActionResu
     return { ...target, isReady, check }
   }
 
-  function stopTargets(targets: readonly TrackedTarget[]): void {
-    effects.push(...targets.map(({ actor }) => stop(actor)))
-  }
-
-  function syncGroup(backend: Backend, previous: TargetGroup): TargetGroup {
-    const { initialPods } = previous
-    const checks = planChecks(caches, backend, previous.checks)
-    const gate = findGateRule(caches, backend)
-    const gated = listGatedEndpoints(caches, backend, { ...previous, gate })
-    const endpoints = [...listEndpoints(backend), ...gated]
-    // Before the first pod, a probe that may complete the settings is unknown.
-    const reportedGaps = endpoints.length > 0 ? checks.gaps : []
-    if (!deepEqual(reportedGaps, previous.reportedGaps)) effects.push(...reportedGaps.map(recordSimulatorAssumption))
-    // A target has a check for all its life or never, so the targets start afresh if the check comes or goes.
-    const isReplaced =
-      previous.checks !== undefined && (previous.checks.check === undefined) !== (checks.check === undefined)
-    if (isReplaced) stopTargets(previous.targets)
-    const targets = isReplaced ? [] : previous.targets
-    const start = (endpoint: Endpoint): TrackedTarget => {
-      const isInitial =
-        initialPods === undefined ||
-        initialPods.includes(endpoint.target ?? '') ||
-        backend.hasNodeTargets === true ||
-        isReplaced
-      const addAfterMs = isInitial ? 0 : getAddDelayMs(backend, targets)
-      return startTarget(backend, endpoint, {
-        addAfterMs,
-        isInitial,
-        check: getTargetCheck(caches, backend, checks, endpoint),
-      })
-    }
-    // New targets start first, so that equal delays leave no moment without a target.
-    const added = endpoints
-      .filter((endpoint) => !targets.some((target) => isSameEndpoint(target.endpoint, endpoint)))
-      .map(start)
-    const updated = targets.map((target) => {
-      const isReady = includesEndpoint(endpoints, target.endpoint)
-      return updateTarget(
-        target,
-        isReady,
-        isReady ? getTargetCheck(caches, backend, checks, target.endpoint) : undefined,
-      )
+  const { initialPods } = previous
+  const checks = planChecks(caches, backend, previous.checks)
+  const gate = findGateRule(caches, backend)
+  const gated = listGatedEndpoints(caches, backend, { ...previous, gate })
+  const endpoints = [...listEndpoints(backend), ...gated]
+  // Before the first pod, a probe that may complete the settings is unknown.
+  const reportedGaps = endpoints.length > 0 ? checks.gaps : []
+  if (!deepEqual(reportedGaps, previous.reportedGaps)) effects.push(...reportedGaps.map(recordSimulatorAssumption))
+  // A target has a check for all its life or never, so the targets start afresh if the check comes or goes.
+  const isReplaced =
+    previous.checks !== undefined && (previous.checks.check === undefined) !== (checks.check === undefined)
+  if (isReplaced) effects.push(...stopTargets(previous))
+  const targets = isReplaced ? [] : previous.targets
+  const start = (endpoint: Endpoint): TrackedTarget => {
+    const isInitial =
+      initialPods === undefined ||
+      initialPods.includes(endpoint.target ?? '') ||
+      backend.hasNodeTargets === true ||
+      isReplaced
+    const addAfterMs = isInitial ? 0 : getAddDelayMs(backend, targets)
+    return startTarget(endpoint, {
+      addAfterMs,
+      isInitial,
+      check: getTargetCheck(caches, backend, checks, endpoint),
     })
-    const pods =
-      initialPods ??
-      (endpoints.length > 0 && caches.pods ? listSelectedPods(caches, backend).map(getTargetId) : undefined)
-    return {
-      targets: [...updated, ...added].map((target) => ({
-        ...target,
-        isGated: includesEndpoint(gated, target.endpoint),
-      })),
-      initialPods: pods?.filter((pod) => !endpoints.some(({ target }) => target === pod)),
-      checks,
-      reportedGaps,
-      gate,
-    }
   }
+  // New targets start first, so that equal delays leave no moment without a target.
+  const added = endpoints
+    .filter((endpoint) => !targets.some((target) => isSameEndpoint(target.endpoint, endpoint)))
+    .map(start)
+  const updated = targets.map((target) => {
+    const isReady = includesEndpoint(endpoints, target.endpoint)
+    return updateTarget(target, isReady, isReady ? getTargetCheck(caches, backend, checks, target.endpoint) : undefined)
+  })
+  const pods =
+    initialPods ??
+    (endpoints.length > 0 && caches.pods ? listSelectedPods(caches, backend).map(getTargetId) : undefined)
+  const group: TargetGroup = {
+    targets: [...updated, ...added].map((target) => ({
+      ...target,
+      isGated: includesEndpoint(gated, target.endpoint),
+    })),
+    initialPods: pods?.filter((pod) => !endpoints.some(({ target }) => target === pod)),
+    checks,
+    reportedGaps,
+    gate,
+  }
+  syncedInputs.set(group, { backend, pods: caches.pods })
+  return { group, lastTargetId, effects }
+}
 
+const stopTargets = ({ targets }: TargetGroup): Effect[] => targets.map(({ actor }) => stop(actor))
+
+/** @param changedKey Names the only group that can be out of date, if the caches are those of the last sync. */
+export function syncTargets(table: TargetTable, changedKey?: string): ActionResult<TargetTable> {
+  const { self, caches } = table
+  let { targetGroups, lastTargetId } = table
+  const effects: Effect[] = []
   const backends = indexBackends(caches)
   function findBackend(key: string): Backend | undefined {
     const backend = backends.get(key)
@@ -256,14 +251,15 @@ export function syncTargets(table: TargetTable, changedKey?: string): ActionResu
     if (backend === undefined) continue
     const previous = targetGroups.get(key)
     if (previous === undefined ? isAwaitingFirstPod(caches, backend) : isSynced(caches, backend, previous)) continue
-    const group = syncGroup(backend, previous ?? { targets: [] })
-    syncedInputs.set(group, { backend, pods: caches.pods })
-    targetGroups = targetGroups.set(key, group)
+    const synced = syncGroup({ self, caches, targetGroups, lastTargetId }, backend, previous ?? { targets: [] })
+    targetGroups = targetGroups.set(key, synced.group)
+    lastTargetId = synced.lastTargetId
+    effects.push(...synced.effects)
   }
   if (changedKey === undefined)
-    table.targetGroups.forEach(({ targets }, key) => {
+    table.targetGroups.forEach((group, key) => {
       if (findBackend(key) !== undefined) return
-      stopTargets(targets)
+      effects.push(...stopTargets(group))
       targetGroups = targetGroups.delete(key)
     })
   return [{ targetGroups, lastTargetId }, effects]
