@@ -20,6 +20,7 @@ import { measureRandomPaths } from './models.ts'
 import { runPlatform } from './platform.ts'
 import { measurePodFaults } from './pod-faults.ts'
 import { measureProgramForks, measureProgramStarts, measureRequests, measureShutdown } from './programs.ts'
+import { measureRolloutBehindRoutes } from './routes.ts'
 import { expectCommittedCount } from './step-baseline.ts'
 import {
   createLargeCluster,
@@ -57,6 +58,7 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'pods-800-always': () => measureRolloutWithAlways(40),
   'pods-250-service': () => measureRolloutBehindService(10),
   'pods-1000-service': () => measureRolloutBehindService(40),
+  'ingresses-200': () => measureRolloutBehindRoutes('Ingress', 5),
   'deployments-1000': () => measureManyDeployments(24),
   'platform-60': () => runPlatform(3),
   'nodes-5000': () => measureNodeRegistration(50),
@@ -94,6 +96,10 @@ const UNCOUNTED = [
   'model-200-threads-1',
   'model-200-threads-2',
   'dependency-calls-2',
+  'pods-100-service',
+  'ingresses-20',
+  'ingresses-200-creation',
+  'httproutes-200',
   'model-readme',
   'model-helm',
   'model-64-snapshots',
@@ -124,6 +130,7 @@ const REPETITIONS = [
   'pods-150000',
   'pods-800-always',
   'pods-1000-service',
+  'ingresses-200',
   'platform-60',
   'idle-10-ha',
   'idle-100',

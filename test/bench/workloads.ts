@@ -39,6 +39,7 @@ import {
   measureShutdown,
 } from './programs.ts'
 import { measureStarterReruns, measureSuiteRerun } from './reruns.ts'
+import { measureRolloutBehindRoutes, measureRouteCreation } from './routes.ts'
 import {
   measureFailingStarter,
   measureScenarioTests,
@@ -62,8 +63,13 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['pods-5000-policy', () => measureRollout(withPolicy(createLargeCluster({ nodes: 100 })), 5_000)],
   ['pods-200-always', () => measureRolloutWithAlways(200)],
   ['pods-800-always', () => measureRolloutWithAlways(800)],
+  ['pods-100-service', () => measureRolloutBehindService(100)],
   ['pods-250-service', () => measureRolloutBehindService(250)],
   ['pods-1000-service', () => measureRolloutBehindService(1_000)],
+  ['ingresses-20', () => measureRolloutBehindRoutes('Ingress', 20)],
+  ['ingresses-200', () => measureRolloutBehindRoutes('Ingress', 200)],
+  ['ingresses-200-creation', () => measureRouteCreation('Ingress', 200)],
+  ['httproutes-200', () => measureRolloutBehindRoutes('HTTPRoute', 200)],
   ['deployments-1000', () => measureManyDeployments(1_000)],
   ['platform-60', () => measureCpu(() => runPlatform(60))],
   ['nodes-5000', () => measureNodeRegistration(5_000)],
