@@ -3,6 +3,7 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { setProgressListener } from '#runtime/actor-system/observation/progress'
 import { type LayoutCache, setLayoutCache } from '#runtime/diagrams/elk'
+import { PAGE_SIZE } from '#runtime/diagrams/page'
 import { fitsOnSlide } from '#runtime/diagrams/slides'
 import { layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'
 import { estimateLayout } from '#runtime/diagrams/statechart/estimate'
@@ -12,6 +13,7 @@ import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { layoutStatechartSlides } from '#runtime/diagrams/statechart/slide-layout'
 import { createStatechartView } from '#runtime/diagrams/statechart/view'
 import { findGeometryDefects } from '#test/integration/diagrams/geometry'
+import { createTangledMachineConfig } from '#test/support/tangled-machine'
 
 /** Each call of ELK adds an entry. */
 const cache: LayoutCache = new Map()
@@ -81,6 +83,13 @@ test.each([
   const layout = await layoutStatechart(describe(config), { depth: Infinity })
   expect(cache.size).toBe(count)
   expect(findGeometryDefects(layout)).toEqual([])
+})
+
+test('the search for a page ends with the first simple placement, if that is far taller than the best layout', async () => {
+  const layout = await layoutStatechart(describe(createTangledMachineConfig()), { depth: Infinity })
+  // One layout for a screen, three seeds against its crossings, and five of the seven styles for a page.
+  expect(cache.size).toBe(9)
+  expect(layout.width).toBeLessThanOrEqual(PAGE_SIZE.width)
 })
 
 test('styles that give ELK the same graph share a layout', async () => {
