@@ -38,11 +38,17 @@ interface HistoryOwner<Cluster extends HistoryOwner<Cluster>> extends RecordedCl
   readonly history: RunHistory<Cluster>
 }
 
+/** The trace for diagrams has payloads and is redacted. That for diagnoses has neither, and can reach further back. */
+type TracePurpose = 'diagrams' | 'diagnoses'
+
 /**
- * The latest result of `traceSoFar`, by its history. A trace is large, so only one is kept for all clusters, and no longer
+ * The latest trace for each purpose, by its history. A trace is large, so only one is kept for all clusters, and no longer
  * than its cluster. A `WeakRef` would keep every trace alive until the synchronous test has ended.
  */
-let latestTrace = new WeakMap<object, { readonly version: string; readonly trace: ClusterTrace }>()
+const latestTraces = new Map<
+  TracePurpose,
+  WeakMap<object, { readonly version: string; readonly trace: ClusterTrace }>
+>()
 
 export class RunHistory<Cluster extends HistoryOwner<Cluster>> {
   readonly readers: ClusterReaders = CLUSTER_READERS
@@ -131,27 +137,33 @@ export class RunHistory<Cluster extends HistoryOwner<Cluster>> {
     return traceRecording(this.createCluster(this.forkOrigin()), recording, getRedactor(this.cluster))
   }
 
-  /** Replays the run, and returns its redacted trace. */
+  /** Returns the redacted trace of the run so far. Several diagrams of one moment share a replay. */
   traceForDiagrams(): ClusterTrace {
     if (this.cluster.real !== undefined)
       throw new UsageError(
         'a diagram is drawn by replaying the run, which is not possible on a real cluster. Draw a simulated cluster.',
       )
-    return traceRecordingInFull(this.createCluster(this.forkOrigin()), this.recording, getRedactor(this.cluster))
+    return this.shareTrace('diagrams', () =>
+      traceRecordingInFull(this.createCluster(this.forkOrigin()), this.recording, getRedactor(this.cluster)),
+    )
   }
 
   /** Returns the trace of the run so far, which is not redacted. Several questions about one moment share a replay. */
   traceSoFar(): ClusterTrace {
-    const latest = latestTrace.get(this)
-    if (latest?.version === this.getTraceVersion()) return latest.trace
-    latestTrace = new WeakMap()
-    const trace = this.trace()
+    return this.shareTrace('diagnoses', () => this.trace())
+  }
+
+  private shareTrace(purpose: TracePurpose, replay: () => ClusterTrace): ClusterTrace {
+    const known = latestTraces.get(purpose)?.get(this)
+    if (known?.version === this.getTraceVersion()) return known.trace
+    latestTraces.delete(purpose)
+    const trace = replay()
     // The replay can teach the redactor, so the version is read afterwards.
-    latestTrace.set(this, { version: this.getTraceVersion(), trace })
+    latestTraces.set(purpose, new WeakMap([[this, { version: this.getTraceVersion(), trace }]]))
     return trace
   }
 
-  /** A trace depends on the position of the run, and on the known secrets, because it marks the fields that hold one. */
+  /** A trace depends on the position of the run, and on the known secrets, because it hides them or marks their fields. */
   private getTraceVersion(): string {
     const { internals, now, recordedOperations } = this.cluster.system
     return JSON.stringify([internals.steps, now, recordedOperations.length, getRedactor(this.cluster).state])

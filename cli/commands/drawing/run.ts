@@ -18,13 +18,13 @@ import {
   type SequenceDiagramFilter,
   selectSequence,
 } from '#runtime/inspection/pictures/sequence'
-import { ClusterTrace } from '#runtime/inspection/trace/trace'
+import type { ClusterTrace } from '#runtime/inspection/trace/trace'
 import { InvalidInputError } from '../../common/errors.ts'
 import { PACKAGE_ROOT } from '../../common/package-root.ts'
 import { toClusterOptions } from '../../input/cluster-options.ts'
 import { hasConfiguredManifests } from '../../input/configured-manifests.ts'
 import { resolveRange } from '../../input/moment.ts'
-import { runInputAndRecordTrace, warnAboutUnmatchedNotes } from '../../inspector/run-input.ts'
+import { recordInput, traceInputForDiagram, warnAboutUnmatchedNotes } from '../../inspector/run-input.ts'
 import { renderLifecycleMachine } from '../../output/lifecycle.ts'
 import { printErrorLine } from '../../output/terminal.ts'
 import { loadLifecycle } from '../../testing/runs/lifecycle.ts'
@@ -65,11 +65,11 @@ export async function loadOverlay(inputs: readonly string[], machine: AnyStateMa
 /** Runs the manifests, scenario, model or recording, and returns the trace of that run. */
 async function loadTrace(inputs: readonly string[], flags: DrawFlags): Promise<ClusterTrace> {
   const inputFlags = { ...flags, imitatesTestRunner: flags.config === undefined }
-  const chunk = await runInputAndRecordTrace(inputs, toClusterOptions(flags), inputFlags, {
+  const recorded = await recordInput(inputs, toClusterOptions(flags), inputFlags, {
     warnsAboutFailure: true,
     assumes: 'everything',
   })
-  const trace = new ClusterTrace().append(chunk)
+  const trace = await traceInputForDiagram(recorded)
   warnAboutUnmatchedNotes(trace)
   return trace
 }

@@ -4,7 +4,7 @@ import { deepEqual } from '#base/collections/equality'
 import { createRecording, type Recording } from '#runtime/actor-system/replay/record'
 import { rewindSimulation, type Simulation } from '#runtime/actor-system/simulation/simulation'
 import type { Cluster } from '#runtime/cluster/cluster'
-import { TraceRecorder } from '#runtime/inspection/recording/recorder'
+import { type RecorderOptions, TraceRecorder } from '#runtime/inspection/recording/recorder'
 import { MAX_TRACE_STEPS } from '#runtime/inspection/recording/replay'
 import type { TraceChunk } from '#runtime/inspection/trace/trace'
 import { withoutConsoleOutput } from '#runtime/testing/engine/diagnostics/silence'
@@ -23,11 +23,12 @@ export function recordReplay(
   source: Cluster | Simulation,
   recording: Recording & Pick<RunRecording, 'failure' | 'model'>,
   addStep = addModelStep,
+  options: RecorderOptions = {},
 ): TraceRecorder {
   const { end, model } = recording
   const progress = new ProgressLine()
   const isNearEnd = () => end.count - source.system.counts.count <= MAX_TRACE_STEPS
-  let recorder = isNearEnd() ? new TraceRecorder(source) : undefined
+  let recorder = isNearEnd() ? new TraceRecorder(source, options) : undefined
   // The model's steps from before the start of the trace are added at its start, so that the path stays complete.
   const begunSteps = model?.steps.filter(({ position }) => position === undefined) ?? []
   const addBegunSteps = (): void => {
@@ -47,14 +48,14 @@ export function recordReplay(
     const note = `The run has ${end.count} steps. Only the last ${MAX_TRACE_STEPS} are traced.`
     progress.done()
     printErrorLine(note)
-    recorder = new TraceRecorder(source)
+    recorder = new TraceRecorder(source, options)
     recorder.mark('note', note)
     addBegunSteps()
   }
   addBegunSteps()
   replayRecording(source.system, recording, undefined, beforeStep, breakpoints)
   progress.done()
-  return recorder ?? new TraceRecorder(source)
+  return recorder ?? new TraceRecorder(source, options)
 }
 
 /** Records the run of a model on a simulation. If that cannot be replayed, the trace has only its last state. */

@@ -55,6 +55,8 @@ export interface MachineLogic {
   readonly machine: AnyStateMachine
   /** Whether the logic can be a parent or child in the sense of XState's `invoke` and `spawn`. */
   readonly supportsChildren?: true
+  /** Whether its steps may run the user's code. */
+  readonly hasUserCode?: true
   /** The stubs of an actor that is spawned with this logic, and of its descendants. */
   readonly stubs?: ActorStubs | undefined
   /** `start` and `step` append the definitions of the transitions that they take to `transitions`, and likewise `microsteps`. */

@@ -1,14 +1,15 @@
 /** The lists of a trace chunk, while a recorder fills them. */
-import type { TraceChunk } from '../trace/trace.ts'
+import type { LazyTraceChunk, TraceChunk } from '../trace/trace.ts'
+import { type PendingDetails, serializeDetails } from './step-details.ts'
 
-type ChunkLists = {
+type ChunkLists<Details> = { details: Details[] } & {
   [K in Exclude<
     keyof TraceChunk,
-    'firstStep' | 'seed' | 'defaultNamespace' | 'epochMs' | 'isCluster'
+    'details' | 'firstStep' | 'seed' | 'defaultNamespace' | 'epochMs' | 'isCluster'
   >]: TraceChunk[K][number][]
 }
 
-export const createChunkLists = (): ChunkLists => ({
+export const createChunkLists = <Details = string>(): ChunkLists<Details> => ({
   templates: [],
   steps: [],
   details: [],
@@ -27,4 +28,8 @@ export const createChunkLists = (): ChunkLists => ({
   topologies: [],
   statecharts: [],
   resources: [],
+})
+
+export const toLazyDetails = (details: readonly PendingDetails[]): LazyTraceChunk['details'] => ({
+  at: (index) => serializeDetails(details.at(index)),
 })

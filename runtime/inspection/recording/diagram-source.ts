@@ -12,7 +12,7 @@ type DrawableCluster = RecordedCluster & {
 /**
  * What a diagram is drawn from: a cluster, or the result of `recordTrace`. For a cluster, the diagram covers what has
  * happened since `createCluster`, up to the last 300,000 events that its actors handled. That history is replayed on a
- * copy, so drawing takes somewhat longer than the simulation did.
+ * copy, so the first diagram takes longer than the simulation did. Further diagrams of the same moment share that replay.
  */
 export type RunSource = DrawableCluster | ClusterTrace
 

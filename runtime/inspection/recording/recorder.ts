@@ -45,12 +45,13 @@ import { listRedactedFields } from '../changes/redacted-fields.ts'
 import { TemplateHistory } from '../changes/rollbacks.ts'
 import { learnNotedSecrets } from '../redaction/noted-secrets.ts'
 import { findTestRedactor, omitSecretValues, SecretRedactor } from '../redaction/redact.ts'
-import { redactChunk } from '../redaction/redact-chunk.ts'
+import { redactChunk, redactLazyChunk } from '../redaction/redact-chunk.ts'
 import { describeCommandError } from '../trace/command-failures.ts'
 import { findAffectedPart, findFailedZone, isRepair, shrinksPool, toOutage } from '../trace/outages.ts'
 import { RequestTracker } from '../trace/program-requests.ts'
 import {
   ClusterTrace,
+  type LazyTraceChunk,
   type RecordedTrace,
   type TimelineMarker,
   type TraceChunk,
@@ -62,7 +63,7 @@ import {
 } from '../trace/trace.ts'
 import { diffActorContexts } from './abbreviate.ts'
 import { CauseTracker } from './causes.ts'
-import { createChunkLists } from './chunk-lists.ts'
+import { createChunkLists, toLazyDetails } from './chunk-lists.ts'
 import type { ClusterReaders } from './cluster-readers.ts'
 import { EtcdMarkerFinder } from './etcd-markers.ts'
 import type { FaultPeriodTracker } from './fault-periods.ts'
@@ -82,7 +83,13 @@ import {
 import type { ObjectRecorder } from './object-recorder.ts'
 import type { ProgramActorRecorder } from './program-actors.ts'
 import { SimulationFaultTracker } from './simulation-faults.ts'
-import { findSlowdownChange, toRequestDetails, toStepDetails } from './step-details.ts'
+import {
+  findSlowdownChange,
+  type PendingDetails,
+  prepareStepDetails,
+  serializeDetails,
+  toRequestDetails,
+} from './step-details.ts'
 import { readSystemTopology } from './system-topology.ts'
 import { addOpenStreams, endsActor, getComponentName } from './traced-actors.ts'
 import { findTrafficResult } from './traffic-results.ts'
@@ -119,11 +126,13 @@ export function recordTrace(source: RecordedCluster | Simulation, run: () => voi
 /** Helm sends its requests at once, unless it has to wait. */
 const HELM_WAIT = "Helm's wait for a hook or a resource"
 
-interface RecorderOptions {
+export interface RecorderOptions {
   /** Whether to record contexts, timers and events other than API requests. Default true. */
   readonly payloads?: boolean
   /** For a replay, the redactor of the original run. */
   readonly redactor?: SecretRedactor | undefined
+  /** Whether to keep the events and contexts of steps for `takeLazyChunk`, in place of their details. Default false. */
+  readonly defersDetails?: boolean
 }
 
 /** Records a cluster or a simulation from its current state until {@link TraceRecorder.stop}. It does not affect the run. */
@@ -137,6 +146,7 @@ export class TraceRecorder {
   private readonly causes: CauseTracker | undefined
   private readonly waits: WaitTracker | undefined
   private readonly hasPayloads: boolean
+  private defersDetails: boolean
   readonly redactor: SecretRedactor
   private readonly actors: TracedActor[] = []
   private readonly actorIds = new Map<string, number>()
@@ -161,7 +171,7 @@ export class TraceRecorder {
   private readonly faultPeriods: FaultPeriodTracker | SimulationFaultTracker
   private readonly podTemplates = new TemplateHistory()
   /** The lists of the next chunk. */
-  private pending = createChunkLists()
+  private pending = createChunkLists<PendingDetails>()
   /** The unredacted objects before and after each pending update, by the index of its revision. */
   private readonly pendingUpdates = new Map<number, readonly [ApiObject, ApiObject]>()
   private readonly assumptions = new Set<string>()
@@ -179,12 +189,14 @@ export class TraceRecorder {
   /** The first step of what the fault scheduler is applying, and the actor system's step count at that time. */
   private faultStart: { readonly step: number; readonly systemSteps: number } | undefined
 
-  constructor(source: RecordedCluster | Simulation, { payloads = true, redactor }: RecorderOptions = {}) {
+  constructor(source: RecordedCluster | Simulation, options: RecorderOptions = {}) {
+    const { payloads = true, redactor, defersDetails = false } = options
     const { system } = source
     const cluster = source instanceof Simulation ? undefined : source
     const readers = cluster?.history.readers
     this.readers = readers
     this.hasPayloads = payloads
+    this.defersDetails = defersDetails
     this.system = system
     this.cluster = cluster
     this.faultPeriods = readers ? new readers.FaultPeriodTracker() : new SimulationFaultTracker()
@@ -254,6 +266,17 @@ export class TraceRecorder {
 
   /** Like `takeChunk`, for a diagnosis. The caller redacts what it concludes. */
   takeUnredactedChunk(): TraceChunk {
+    const chunk = this.takePending()
+    return { ...chunk, details: chunk.details.map(serializeDetails) }
+  }
+
+  /** Like `takeChunk`, for diagrams, which read the details of few steps. Details are built and redacted when read. */
+  takeLazyChunk(): LazyTraceChunk {
+    const { details, ...chunk } = this.takePending()
+    return redactLazyChunk({ ...chunk, details: toLazyDetails(details) }, this.redactor)
+  }
+
+  private takePending() {
     learnNotedSecrets(this.redactor, this.system)
     this.catchUp()
     // A simulation has no heartbeats, so its last delivery may be long before its present time.
@@ -261,7 +284,7 @@ export class TraceRecorder {
     if (this.cluster === undefined && lastMs < this.system.now) this.addStep({ label: 'time passes' })
     this.recordFaultPeriods(this.stepCount - 1)
     const { pending } = this
-    this.pending = createChunkLists()
+    this.pending = createChunkLists<PendingDetails>()
     // A value may have become known as a credential since it was written.
     const revisions = pending.revisions.map((revision, i) => {
       const update = this.pendingUpdates.get(i)
@@ -329,11 +352,18 @@ export class TraceRecorder {
     if (helmCommand?.isStart) this.commandStep = this.stepCount
     if (helmCommand?.isStart || helmCommand?.undoLine) this.helmStartStep = this.stepCount
     const isBackground = this.cluster && isBackgroundMessage(event)
-    const details = this.hasPayloads ? toStepDetails(record, snapshots) : toRequestDetails(record)
     const reason = this.readers?.findStatedReason(record, after?.context)
     const { wait, waitingSince } = this.waits?.findWait(record, snapshots, senderStep, cause) ?? {}
     const polledFor = helmCommand?.isStart === false ? HELM_WAIT : resolved?.polledFor
     const client = helmCommand ? 'helm' : this.readers?.findClientName(from)
+    const facts = {
+      ...this.readers?.findContainerDetails(record, snapshots),
+      ...findSlowdownChange(record),
+      ...(reason && { reason }),
+      ...(waitingSince !== undefined && { waitingSince }),
+      ...(resolved?.polledMs !== undefined && { polledMs: resolved.polledMs }),
+      ...(client && { client }),
+    }
     const step = this.addStep(
       {
         actor,
@@ -349,15 +379,7 @@ export class TraceRecorder {
         messageKind: this.cluster && findMessageKind(event),
         isBackground: isBackground ?? (from !== to && this.backgroundSteps[cause] === true),
       },
-      {
-        ...details,
-        ...this.readers?.findContainerDetails(record, snapshots),
-        ...findSlowdownChange(record),
-        ...(reason && { reason }),
-        ...(waitingSince !== undefined && { waitingSince }),
-        ...(resolved?.polledMs !== undefined && { polledMs: resolved.polledMs }),
-        ...(client && { client }),
-      },
+      this.hasPayloads ? prepareStepDetails(record, snapshots, facts) : { ...toRequestDetails(record), ...facts },
     )
     this.stepsByDelivery.set(record.n, step)
     this.lastAddress = to
@@ -660,6 +682,9 @@ export class TraceRecorder {
     const id = this.addTracedActor(address, machine, parentAddress, process)
     this.actorIds.set(address, id)
     this.running.add(address)
+    // Built-in machines never change an event or a context. The user's code may, even after it has sent the value to
+    // one of them, so from now on the details of every actor are built at once.
+    if (this.system.internals.logics.get(machine)?.hasUserCode) this.defersDetails = false
     this.addStatechart(machine)
     // A component's picture shows its main flow and opens its parts, even if none of them runs during the trace.
     const component = this.hasPayloads && address === process ? findComponentOfActor(process) : undefined
@@ -680,7 +705,7 @@ export class TraceRecorder {
    * Adds a step and returns its index. To keep a trace small, the fields that repeat are stored once, as a template,
    * and the cause is stored as a distance.
    */
-  private addStep(step: Partial<TraceStep>, details: TraceStepDetails = {}): number {
+  private addStep(step: Partial<TraceStep>, details: TraceStepDetails | (() => TraceStepDetails) = {}): number {
     const { atMs = this.system.now, actor = -1, sender = -1, cause = -1, reason, requestOutcome, messageKind } = step
     const { label = '', states = [], transitions = [], isRequest = false, isBackground = false, wait } = step
     const key = `${label}\n${states}\n${transitions}\n${isRequest}\n${isBackground}\n${reason}\n${requestOutcome}\n${messageKind}\n${wait}`
@@ -699,7 +724,8 @@ export class TraceRecorder {
     this.recordFaultPeriods(this.stepCount)
     this.waits?.addStep(atMs, cause)
     this.pending.steps.push([atMs, actor, sender, cause < 0 ? 0 : this.stepCount - cause, templateId])
-    this.pending.details.push(JSON.stringify(details))
+    if (typeof details !== 'function') this.pending.details.push(JSON.stringify(details))
+    else this.pending.details.push(this.defersDetails ? details : serializeDetails(details))
     return this.backgroundSteps.push(isBackground) - 1
   }
 

@@ -37,8 +37,9 @@ export function traceRecordingInFull(
   recording: Recording,
   redactor: SecretRedactor,
 ): ClusterTrace {
-  const recorder = recordLastSteps(cluster, recording, MAX_TRACE_STEPS, () => new TraceRecorder(cluster, { redactor }))
-  return new ClusterTrace().append(recorder.takeChunk())
+  const startRecorder = () => new TraceRecorder(cluster, { redactor, defersDetails: true })
+  const recorder = recordLastSteps(cluster, recording, MAX_TRACE_STEPS, startRecorder)
+  return new ClusterTrace().append(recorder.takeLazyChunk())
 }
 
 function recordLastSteps(

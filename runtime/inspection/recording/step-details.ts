@@ -11,11 +11,32 @@ import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
 const isDnsReply = (event: TraceRecord['event']): boolean =>
   event.type === 'packet.reply' && (event as PacketReply).outcome.kind === 'dns'
 
-export const toStepDetails = ({ event, effects, at }: TraceRecord, { before, after }: ActorStepSnapshots) => ({
-  event: event.type === ACTOR_START_EVENT ? undefined : abbreviateValue(event, isDnsReply(event) ? 5 : 3),
-  patches: after === undefined ? [] : diffActorContexts(before?.context, after.context),
-  timers: listTimerChanges(effects, at),
-})
+/** The details of a step as JSON, or a function that builds them. */
+export type PendingDetails = string | (() => TraceStepDetails)
+
+export const serializeDetails = (details: PendingDetails = '{}'): string =>
+  typeof details === 'string' ? details : JSON.stringify(details())
+
+/**
+ * Returns a function that builds the details of a step, which takes longer than the step itself. A trace may keep the
+ * function for every step, so it holds only the event and the two contexts, and neither the record nor the recorder.
+ */
+export function prepareStepDetails(
+  { event, effects, at }: TraceRecord,
+  { before, after }: ActorStepSnapshots,
+  others: TraceStepDetails,
+): () => TraceStepDetails {
+  const previous = before?.context
+  const current = after?.context
+  const hasThrown = after === undefined
+  const timers = listTimerChanges(effects, at)
+  return () => ({
+    event: event.type === ACTOR_START_EVENT ? undefined : abbreviateValue(event, isDnsReply(event) ? 5 : 3),
+    patches: hasThrown ? [] : diffActorContexts(previous, current),
+    timers,
+    ...others,
+  })
+}
 
 export const toRequestDetails = ({ event }: TraceRecord): TraceStepDetails =>
   event.type === 'api.request' ? { event: abbreviateValue(event, 1) } : {}

@@ -3,12 +3,24 @@
  * user's data is named here with the fields to redact.
  */
 
-import type { TimelineMarker, TraceChunk } from '../trace/trace.ts'
+import type { LazyTraceChunk, TimelineMarker, TraceChunk } from '../trace/trace.ts'
 import { filterMarkerText } from './filter-marker.ts'
-import type { SecretRedactor } from './redact.ts'
+import { SecretRedactor } from './redact.ts'
 
 /** The inspector tells messages apart by these fields. Any `name` in a message is only shown, as that of a DNS query is. */
 const MESSAGE_FIELDS = new Set(['kind', 'type'])
+
+/** Like `redactChunk`, but redacts the details of a step when they are first read. Only `details.at` can reach them. */
+export function redactLazyChunk({ details, ...others }: LazyTraceChunk, redactor: SecretRedactor): LazyTraceChunk {
+  // The original may later learn a public name, and would then show a value that it hides now.
+  const copy = new SecretRedactor(redactor)
+  const redacted = new Map<number, string>()
+  const redactAt = (index: number): string => copy.redactJson(details.at(index) ?? '{}', MESSAGE_FIELDS)
+  return {
+    ...redactChunk({ ...others, details: [] }, redactor),
+    details: { at: (index) => redacted.getOrInsertComputed(index, redactAt) },
+  }
+}
 
 /** Redacts the payloads and the free text of a trace. The keys and addresses that link its parts stay intact. */
 export function redactChunk(chunk: TraceChunk, redactor: SecretRedactor): TraceChunk {

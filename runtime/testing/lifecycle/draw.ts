@@ -40,6 +40,8 @@ export async function drawLifecycle<Slide extends boolean | undefined = undefine
   const { object, namespace, actors, since, until, state, ...page } = options
   // That module imports the simulator, which `kube-orrery/diagrams` must not load.
   const { loadTracedLifecycle } = await import('./load.ts')
-  const lifecycle = loadTracedLifecycle(trace, resource, { object, namespace, actors, since, until }, state)
+  // Other diagrams share the objects of the trace, and the user's function might change them, for example by sorting.
+  const getState: StateFunction | undefined = state && ((version) => state(structuredClone(version)))
+  const lifecycle = loadTracedLifecycle(trace, resource, { object, namespace, actors, since, until }, getState)
   return drawStatechart(lifecycle.machine, page)
 }

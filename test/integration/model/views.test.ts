@@ -10,7 +10,7 @@ import { testCommand } from '#cli/commands/test'
 import { whyCommand } from '#cli/commands/why'
 import { ModelSession } from '#cli/inspector/model-session'
 import type { TraceUpdate } from '#cli/inspector/protocol'
-import { loadRunInput, runInputAndRecordTrace } from '#cli/inspector/run-input'
+import { loadRunInput, recordInput, traceRecordedInput } from '#cli/inspector/run-input'
 import { startInspectorServer } from '#cli/inspector/server'
 import type { ModelSummary } from '#cli/testing/runs/types'
 import type { LoadedModel } from '#cli/testing/test-files/load'
@@ -415,7 +415,7 @@ describe('draw and why', () => {
   test('show the run with faults that fails', async () => {
     const file = write(`{ ...web, paths: [[{ type: 'lock', word: 'a' }]], faults: ['crash'], seeds: 2, every: '5s',
       always: { calm: (c) => !c.recording.operations.some(({ operation }) => /crash|fault/i.test(operation.op)) }, lookAhead: 0 }`)
-    const trace = await runInputAndRecordTrace([file], {})
+    const trace = await traceRecordedInput(await recordInput([file], {}))
     expect(trace.modelSteps.at(-1)?.status).toBe('failed')
     expect(trace.model?.paths).toMatchObject([{ status: 'failed' }])
   })

@@ -68,6 +68,7 @@ export function addSimulatedGlobals(logic: MachineLogic): MachineLogic {
   return {
     id: logic.id,
     machine: logic.machine,
+    hasUserCode: true,
     handles: logic.handles,
     start: (input, transitions, environment, microsteps) =>
       run(environment, () => logic.start(input, transitions, environment, microsteps)),
@@ -125,6 +126,7 @@ function createXStateLogic(
     id,
     machine,
     supportsChildren: true,
+    hasUserCode: true,
     stubs: options.stubs,
     handles: createEventTypeMatcher(machine),
     start(input, transitions, environment, microsteps) {

@@ -7,7 +7,7 @@ import { replayCommand } from '#cli/commands/replay'
 import { runCommand } from '#cli/commands/run'
 import { whyCommand } from '#cli/commands/why'
 import { getBuildVersion } from '#cli/common/build-version'
-import { runInputAndRecordTrace } from '#cli/inspector/run-input'
+import { recordInput, traceRecordedInput } from '#cli/inspector/run-input'
 import { readRecording } from '#cli/testing/runs/recording'
 import type { RunRecording } from '#cli/testing/runs/recording-setup'
 import { createScenarioSetup, ScenarioRunner } from '#cli/testing/runs/run-scenario'
@@ -115,7 +115,7 @@ describe('a recording whose steps no longer fit', () => {
   test("shows the recorded failure as unconfirmed, and the model's steps in their new places", async () => {
     const stored = JSON.parse(readText('test/releases/files/aa9c7d6c4/model.json'))
     const source = save({ ...stored, setting: { ...stored.setting, diskTime: 30, bootTime: 5_000 } })
-    const { markers, modelSteps = [] } = await runInputAndRecordTrace([source], {})
+    const { markers, modelSteps = [] } = await traceRecordedInput(await recordInput([source], {}))
     expect(markers.at(-1)).toMatchObject({
       kind: 'failure',
       text: expect.stringMatching(/^eventually: absent.*recorded result/s),
