@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createTangledMachineConfig } from '../../support/tangled-machine.ts'
 import { measureCpu, runNode, runOrrery, runProgram, type Sample } from '../usage.ts'
 
 export const STATE_MACHINE_CAT = '.ci/bench/node_modules/state-machine-cat/dist/cli/main.mjs'
@@ -42,6 +43,14 @@ export async function measureStatechart(size: number, { slide }: { readonly slid
     const pictures = slide ? await drawStatechart(machine, { slide }) : [await drawStatechart(machine)]
     assertShowsForm(pictures.join(''), size)
   })
+}
+
+/** Most of the time goes to the search for a style that fits a page. */
+export async function measureTangledStatechart(): Promise<number> {
+  const { drawStatechart } = await import('kube-orrery/diagrams')
+  const { createMachine } = await import('xstate')
+  const machine = createMachine(createTangledMachineConfig())
+  return measureCpu(async () => assert.ok((await drawStatechart(machine)).includes('>draining<')))
 }
 
 export async function measureViz(size: number): Promise<number> {

@@ -10,11 +10,13 @@ import {
   measureDrawCommand,
   measureStatechart,
   measureStateMachineCat,
+  measureTangledStatechart,
   measureViz,
   STATE_MACHINE_CAT,
 } from './drawings.ts'
 import { measureInit } from './init.ts'
 import { measureDialModel, measureDialTestModel, measureDoorModels, measureDoorProperties } from './models.ts'
+import { measureFourPictures, measureThreeControlPlanes } from './run-pictures.ts'
 import { measureRealStartup, measureServeStartup } from './serve.ts'
 
 type Measure = () => Measurement | Promise<Measurement>
@@ -74,6 +76,9 @@ export const COMPARISONS = new Map<string, Comparison>([
   ['draw-200', compareDrawing(200)],
   ['slides-50', compareDrawing(50, { slide: true })],
   ['draw-command-11', { measure: () => measureDrawCommand(11), peers: [stateMachineCat] }],
+  ['draw-tangled-12', { measure: measureTangledStatechart, peers: [] }],
+  ['draw-run-4', { measure: measureFourPictures, peers: [] }],
+  ['draw-run-ha', { measure: measureThreeControlPlanes, peers: [] }],
   [
     'memory-models-20',
     { measure: () => measureDoorModels(20), peers: [{ name: 'fast-check', measure: () => measureDoorProperties(20) }] },
