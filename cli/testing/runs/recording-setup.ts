@@ -292,5 +292,3 @@ export async function findScenario(
     )
   return match
 }
-
-export { toRecordedFailure } from './recorded-failure.ts'

@@ -630,5 +630,3 @@ function formatValues(reads: readonly LoggedRead[], fields: TracedFields | undef
   const untraced = values.filter((value) => !fields?.text.split(', ').includes(value))
   return [...untraced, ...shownFields].join(', ')
 }
-
-export { addLabel } from './label.ts'

@@ -2,6 +2,7 @@
  * The rows that are timed beside peers, which are other tools for the same job. These rows use only the built package
  * and its command, so the same code measures every commit. Each side imports its own libraries, before its clock starts.
  */
+
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import type { Measurement } from '../usage.ts'
@@ -18,6 +19,7 @@ import { measureInit } from './init.ts'
 import { measureDialModel, measureDialTestModel, measureDoorModels, measureDoorProperties } from './models.ts'
 import { measureFourPictures, measureThreeControlPlanes } from './run-pictures.ts'
 import { measureRealStartup, measureServeStartup } from './serve.ts'
+import { measureModelProcess, measurePathsCommand, measurePropertyProcess } from './startup.ts'
 
 type Measure = () => Measurement | Promise<Measurement>
 
@@ -90,6 +92,8 @@ export const COMPARISONS = new Map<string, Comparison>([
       peers: [{ name: 'xstate/graph', measure: () => measureDialTestModel(1_000) }],
     },
   ],
+  ['model-process', { measure: measureModelProcess, peers: [{ name: 'fast-check', measure: measurePropertyProcess }] }],
+  ['paths-command', { measure: measurePathsCommand, peers: [] }],
   ['init', { measure: measureInit, peers: [] }],
   ['serve', { measure: measureServeStartup, peers: [realControlPlane] }],
 ])
