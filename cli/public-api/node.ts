@@ -31,6 +31,7 @@ import { getDefaultNamespace } from '#runtime/cluster-state/names/default-namesp
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { redactUsageError } from '#runtime/inspection/redaction/redact-usage-error'
 import type { RecordedTrace } from '#runtime/inspection/trace/trace'
+import { readWarningLevels } from '../check/baseline/warning-levels.ts'
 import { InvalidInputError } from '../common/errors.ts'
 import { collectInputFiles } from '../common/input-files.ts'
 import { enableHelm } from '../helm/program.ts'
@@ -170,7 +171,7 @@ async function readConfiguredOptions(folder: string, loadOptions: LoadConfigOpti
   const { transform, ...helmOptions } = loadOptions
   const config = await readConfigInFolder(folder)
   const { namespace, provided } = config.application
-  const { warnings } = config.values
+  const warnings = readWarningLevels(config)
   const options = {
     ...withConfig({}, config),
     ...(warnings && { [CONFIGURED_WARNINGS]: warnings }),

@@ -19,6 +19,8 @@ export interface Problem {
   readonly fix?: string | undefined
   /** What must be true of the user's cluster or program for this to be a mistake, as a sentence. */
   readonly assumption?: string
+  /** What is missing, such as `IngressClass/nginx`. Of an object's problems with one target, a test reports the first. */
+  readonly target?: string | undefined
   /** Set by the rules of `defineReferenceRule`. */
   readonly reference?: Reference
 }

@@ -5,9 +5,10 @@ import { unexplained } from '#runtime/manifest-check/rules/unexplained'
 
 const SEVERITIES = { error: 'Error', warning: 'Warning', info: 'Informational' }
 
-function renderRule({ id, summary, severity, fix, patches }: Rule): string {
+function renderRule({ id, summary, severity, fix, patches, warning }: Rule & { readonly warning?: string }): string {
   const labels = `${SEVERITIES[severity]}${patches ? ', patch' : ''}`
-  return `### ${id}\n\n**${labels}.** ${summary}\n\n**Fix:** ${fix}\n`
+  const inTests = warning ? ` Scenarios and models warn of it as [\`${warning}\`](warnings.md#${warning}).` : ''
+  return `### ${id}\n\n**${labels}.** ${summary}${inTests}\n\n**Fix:** ${fix}\n`
 }
 
 export const renderFindingsReference = (): string =>

@@ -15,6 +15,7 @@ import {
   type RunResult,
   type Warning,
 } from '#runtime/testing/engine/verdict'
+import { isLintWarning } from '#runtime/testing/engine/warnings/lint'
 import type { ModelCoverage } from '#runtime/testing/graph/coverage'
 import type { ModelTest } from '#runtime/testing/model/options/test-options'
 import { listPathNames } from '#runtime/testing/model/path-names'
@@ -109,15 +110,15 @@ function addWarnings<O extends PathOutcome>(outcome: O, ofModel: readonly Warnin
     result: {
       ...result,
       warnings: [...result.warnings, ...ofModel],
-      requirements: [...result.requirements.filter((each) => !isBrokenReference(each)), ...requirements],
+      requirements: [...result.requirements.filter((each) => !isAboutManifests(each)), ...requirements],
       defersVoidChecks: true,
-      deferredRequirements: result.requirements.filter(isBrokenReference),
+      deferredRequirements: result.requirements.filter(isAboutManifests),
     },
   }
 }
 
-const isBrokenReference = ({ unmet }: Requirement): boolean =>
-  unmet?.outcome === 'warning' && unmet.diagnostic.id.startsWith('broken-reference:')
+const isAboutManifests = ({ unmet }: Requirement): boolean =>
+  unmet?.outcome === 'warning' && isLintWarning(unmet.diagnostic.id)
 
 function judgeDeferredRequirements(results: readonly RunResult[]): readonly Warning[] {
   const deferred = results.flatMap(({ deferredRequirements = [] }) => deferredRequirements)

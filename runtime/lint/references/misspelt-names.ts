@@ -31,10 +31,19 @@ interface NameTypo {
   readonly effect: string
   /** Replaces the advice to use the intended name. */
   readonly fix?: string
+  /** As in `Problem`. */
+  readonly target?: string
 }
 
 const listIn = <T extends ApiObject>({ reader }: ManifestView, resource: string, namespace: string | undefined): T[] =>
   (reader.list(resource) as T[]).filter(({ metadata }) => metadata.namespace === namespace)
+
+/** A test may change a Service on purpose, so a name that has fitted any of its versions is no typo. */
+const listServiceVersions = ({ history }: ManifestView, namespace: string | undefined): Service[] =>
+  (history.listVersions('services') as Service[]).filter(({ metadata }) => metadata.namespace === namespace)
+
+const wasUsed = ({ history }: ManifestView, object: ApiObject): boolean =>
+  history.list('pods').some((pod) => isUsedBy(object, pod as Pod))
 
 const listNames = (objects: readonly ApiObject[]): string[] => objects.map(({ metadata }) => metadata.name)
 
@@ -47,11 +56,11 @@ function findTypo(field: string, actual: string | undefined, known: readonly str
 const getDomain = (host: string): string => host.split('.').slice(-2).join('.')
 
 /** Finds a host without a certificate, while a related host of the certificate has no rule. */
-function checkCertifiedHosts({ reader: { list } }: ManifestView, ingress: Ingress): NameTypo[] {
+function checkCertifiedHosts({ reader: { list }, history }: ManifestView, ingress: Ingress): NameTypo[] {
   const listHosts = ({ spec }: Ingress) => (spec?.rules ?? []).flatMap(({ host }) => host || [])
   const listCertified = ({ spec }: Ingress) => (spec?.tls ?? []).flatMap(({ hosts = [] }) => hosts)
   // Several Ingresses may share a certificate.
-  const routed = list(INGRESSES).flatMap(listHosts)
+  const routed = history.listVersions(INGRESSES).flatMap(listHosts)
   const certified = list(INGRESSES).flatMap(listCertified)
   const own = listCertified(ingress)
   // The wildcard may be in the certificate or in the rule.
@@ -74,7 +83,10 @@ function checkCertifiedHosts({ reader: { list } }: ManifestView, ingress: Ingres
 function checkIngressClass({ reader: { list } }: ManifestView, ingress: Ingress): NameTypo[] {
   const isKnown = recognizeIngressController(list, ingress).id !== 'unknown'
   const classes = [...listNames(list(INGRESS_CLASSES)), ...ROUTE_CONTROLLER_IDS]
-  return isKnown ? [] : findTypo('class', getClassName(ingress), classes, 'No controller serves an unknown class')
+  const typos = isKnown
+    ? []
+    : findTypo('class', getClassName(ingress), classes, 'No controller serves an unknown class')
+  return typos.map((typo) => ({ ...typo, target: `IngressClass/${typo.actual}` }))
 }
 
 /** A Gateway of the same name in another namespace counts too, because `parentRefs` easily lacks the namespace. */
@@ -83,7 +95,8 @@ function checkGatewayNames({ reader: { list } }: ManifestView, route: ApiObject)
     if (parent.status !== 'missing') return []
     const gateway = list(GATEWAYS).find(({ metadata }) => isEvidentTypo(String(parent.reference.name), metadata.name))
     const effect = 'A route without a Gateway gets no requests'
-    return gateway ? { field: 'Gateway', actual: parent.gateway, intended: objectKey(gateway), effect } : []
+    const target = `Gateway/${parent.gateway}`
+    return gateway ? { field: 'Gateway', actual: parent.gateway, intended: objectKey(gateway), effect, target } : []
   })
 }
 
@@ -117,7 +130,11 @@ function listPortTypos(view: ManifestView, pod: Pod): NameTypo[] {
         : []
     const ofPods = pods.flatMap(({ spec }) => spec.containers).flatMap(({ ports = [] }) => ports)
     const known = [...(service.spec.ports ?? []).map((each) => each.port), ...ofPods.map((each) => each.containerPort)]
-    if (known.length === 0 || known.includes(Number(port.text))) return []
+    const hadPort = listServiceVersions(view, service.metadata.namespace).some(
+      ({ metadata, spec }) =>
+        metadata.name === service.metadata.name && spec.ports?.some((each) => each.port === Number(port.text)),
+    )
+    if (known.length === 0 || known.includes(Number(port.text)) || hadPort) return []
     const effect = `${getId(service)}, which ${name} names, has no such port`
     return { field: `variable ${port.name}`, actual: port.text, intended: String(known[0]), effect }
   })
@@ -157,7 +174,7 @@ function checkSwappedSelector(view: ManifestView, service: ApiObject): NameTypo[
   // A name such as `web-green` shows a deliberate switch.
   if (selected === undefined || namesake === undefined || selected.metadata.name.includes(name)) return []
   const pod = getTemplatePod(namesake)
-  const isServed = listIn<Service>(view, 'services', namespace).some((each) => selectsPod(each, pod))
+  const isServed = listServiceVersions(view, namespace).some((each) => selectsPod(each, pod))
   if (isServed || !pod.spec.containers.some(({ ports }) => ports?.length)) return []
   const effect = `No Service selects ${getId(namesake)}`
   return [{ field: 'selected workload', actual: selected.metadata.name, intended: name, effect }]
@@ -173,7 +190,8 @@ function checkForgottenAccount(view: ManifestView, workload: ApiObject): NameTyp
   const isUsed = all.some(
     (each) => hasPodTemplate(each) && each.metadata.namespace === namespace && getAccount(each) === name,
   )
-  if (isUsed || !all.some((each) => getId(each) === accountId)) return []
+  const account = all.find((each) => getId(each) === accountId)
+  if (isUsed || account === undefined || wasUsed(view, account)) return []
   const isBound = listBindings(view.reader, namespace)
     .flatMap(({ subjects = [] }) => subjects)
     .some((each) => `${each.kind}/${each.namespace || namespace}/${each.name}` === accountId)
@@ -182,7 +200,8 @@ function checkForgottenAccount(view: ManifestView, workload: ApiObject): NameTyp
 }
 
 /** Finds a workload that mounts the claim of another, while nothing mounts the claim that is named after it. */
-function checkBorrowedClaims({ objects: all }: ManifestView, workload: ApiObject): NameTypo[] {
+function checkBorrowedClaims(view: ManifestView, workload: ApiObject): NameTypo[] {
+  const all = view.objects
   const { name, namespace } = workload.metadata
   const claims = all.filter(
     ({ kind, metadata }) => kind === 'PersistentVolumeClaim' && metadata.namespace === namespace,
@@ -190,7 +209,7 @@ function checkBorrowedClaims({ objects: all }: ManifestView, workload: ApiObject
   const listUsers = (claim: ApiObject): string[] =>
     all.filter((each) => hasPodTemplate(each) && isUsedBy(claim, getTemplatePod(each))).map(getId)
   const own = claims.find((each) => isNamedAfter(each.metadata.name, name) && listUsers(each).length === 0)
-  if (own === undefined) return []
+  if (own === undefined || wasUsed(view, own)) return []
   return claims
     .filter((claim) => isUsedBy(claim, getTemplatePod(workload)) && !isNamedAfter(claim.metadata.name, name))
     .flatMap((claim) => {
@@ -221,13 +240,14 @@ function selectChecks(object: ApiObject): readonly NameCheck[] {
   return hasPodTemplate(object) ? WORKLOAD_CHECKS : []
 }
 
-const toProblem = (object: ApiObject, { field, actual, intended, effect, fix }: NameTypo): Problem => ({
+const toProblem = (object: ApiObject, { field, actual, intended, effect, fix, target }: NameTypo): Problem => ({
   object: getId(object),
   detail: `${field} ${actual}`,
   message: `its ${field} is ${actual}, but ${intended} seems to be meant`,
   evidence: [effect],
   assumption: 'The difference is a mistake, and nothing outside your manifests makes up for it.',
   fix: fix ?? `Change the ${field} to ${intended}.`,
+  target,
 })
 
 export const misspeltName = defineLintRule({
@@ -235,6 +255,7 @@ export const misspeltName = defineLintRule({
   summary:
     "A name refers to nothing, although your manifests have something that is evidently meant. This covers a StatefulSet's `serviceName`, an `imagePullSecret`, an optional ConfigMap, Secret or key, a ServiceAccount that its workload does not use, a `topologyKey`, the class, host or Gateway of a route, a claim of another workload, the port of a ServiceMonitor, a `_PORT` variable beside a `_HOST` variable, and a Service that selects another workload than its namesake.",
   severity: 'warning',
+  warning: 'broken-reference',
   detect: (view) =>
     listWorkingObjects(view).flatMap((object) =>
       selectChecks(object)

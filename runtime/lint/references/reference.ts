@@ -26,7 +26,7 @@ export interface Reference {
   readonly missingService?: string
   /** The host that a setting names, with its port if it has one. */
   readonly address?: string
-  /** The object or key that the option `provided` could supply, as `formatTarget` names it. */
+  /** The object or key that is referred to, as `formatTarget` names it. */
   readonly target?: string
   /** Replaces the rule's `fix` for this problem. */
   readonly fix?: string
@@ -51,6 +51,7 @@ const toProblem = (reference: Reference): Problem => ({
   message: `it ${reference.claim}, but ${reference.problem}`,
   evidence: ['Kubernetes accepts the object without an error'],
   assumption: 'Nothing outside your manifests supplies it, and the application needs it.',
+  target: reference.target,
   reference,
 })
 

@@ -155,7 +155,12 @@ export const routeParent = defineReferenceRule({
         if (parent.status === 'missing' && !gateways.some(servesHttp)) return []
         const isResolved = parent.status === 'accepted' || wasAccepted(history, from, parent.gateway, i)
         const problem = isResolved ? undefined : describeParentProblem(gateways, parent)
-        return { from, claim: `attaches to the Gateway ${parent.gateway}`, problem }
+        return {
+          from,
+          claim: `attaches to the Gateway ${parent.gateway}`,
+          target: `Gateway/${parent.gateway}`,
+          problem,
+        }
       }),
     )
   },

@@ -5,23 +5,25 @@
 
 import { listPolicyRules } from '#api/selectors/network-policy-rules'
 import { formatLabelSelector, type Labels, matchesLabelSelector } from '#api/selectors/selector'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { NetworkPolicyObject } from '#protocol/cni'
 import type { ApiObject, LabelSelector, Pod, Service } from '#protocol/objects'
 import { isEvidentTypo } from '#runtime/cluster-state/queries/misspelt-hosts'
 import { getId, getTemplatePod } from '#runtime/cluster-state/queries/pod-templates'
 import { hasPodTemplate } from '#runtime/cluster-state/queries/settings'
 import { defineLintRule } from '../rule.ts'
-import { listWorkingObjects } from '../view.ts'
+import { listWorkingObjects, type ManifestView } from '../view.ts'
 import { readServiceMonitor } from './service-monitors.ts'
 import { listCustomHistory, mayActIn, mayCreatePods } from './suppliers.ts'
 
-interface UnmatchedSelector {
+interface ExaminedSelector {
   readonly owner: ApiObject
   /** Such as `podSelector` or `podAntiAffinity`. */
   readonly field: string
   readonly selector: string
+  readonly isMatched: boolean
   /** The labels that the selector would match but for a typo. */
-  readonly nearest: string | undefined
+  readonly nearest?: string | undefined
 }
 
 /** The objects that a selector may match. */
@@ -48,20 +50,22 @@ function findNearLabels(wanted: Labels, labels: Labels = {}): Labels | undefined
   return found.every((each) => each !== undefined) ? Object.fromEntries(found) : undefined
 }
 
-function findUnmatched(owner: ApiObject, { field, selector, candidates, mayBeForeign }: SelectorUse) {
+function examine(owner: ApiObject, { field, selector, candidates, mayBeForeign }: SelectorUse) {
   if (selector?.matchLabels === undefined || selector.matchExpressions?.length) return []
-  if (candidates.some(({ metadata }) => matchesLabelSelector(selector, metadata.labels))) return []
+  const examined = { owner, field, selector: formatLabelSelector(selector) }
+  if (candidates.some(({ metadata }) => matchesLabelSelector(selector, metadata.labels)))
+    return { ...examined, isMatched: true }
   const { matchLabels } = selector
   const near = candidates.map(({ metadata }) => findNearLabels(matchLabels, metadata.labels)).find(Boolean)
   if (Object.keys(matchLabels).length === 0 || (near === undefined && mayBeForeign)) return []
   const nearest = near && formatLabelSelector({ matchLabels: near })
-  return { owner, field, selector: formatLabelSelector(selector), nearest }
+  return { ...examined, isMatched: false, nearest }
 }
 
 const listPodsBeside = ({ metadata }: ApiObject, { pods }: SelectableObjects): Pod[] =>
   pods.filter((pod) => pod.metadata.namespace === metadata.namespace)
 
-function listUnmatchedPolicySelectors(policy: NetworkPolicyObject, all: SelectableObjects): UnmatchedSelector[] {
+function examinePolicySelectors(policy: NetworkPolicyObject, all: SelectableObjects): ExaminedSelector[] {
   const pods = listPodsBeside(policy, all)
   const ofPeers = [...listPolicyRules(policy, 'ingress'), ...listPolicyRules(policy, 'egress')].flatMap(
     ({ direction, peers }) =>
@@ -75,11 +79,11 @@ function listUnmatchedPolicySelectors(policy: NetworkPolicyObject, all: Selectab
   // A label with the value "true" is one that pods opt in with, such as the solver pods of cert-manager.
   const mayBeForeign = pods.length === 0 || Object.values(selector?.matchLabels ?? {}).includes('true')
   const own = { field: 'podSelector', selector, candidates: pods, mayBeForeign }
-  return [own, ...ofPeers].flatMap((use) => findUnmatched(policy, use))
+  return [own, ...ofPeers].flatMap((use) => examine(policy, use))
 }
 
 /** A required affinity is left out, because its pod does not start, which is a finding of its own. */
-function listUnmatchedSchedulingSelectors(workload: ApiObject, all: SelectableObjects): UnmatchedSelector[] {
+function examineSchedulingSelectors(workload: ApiObject, all: SelectableObjects): ExaminedSelector[] {
   const { affinity: { podAffinity, podAntiAffinity } = {}, topologySpreadConstraints = [] } =
     getTemplatePod(workload).spec
   const listPreferred = (rules: typeof podAffinity) =>
@@ -100,14 +104,14 @@ function listUnmatchedSchedulingSelectors(workload: ApiObject, all: SelectableOb
   const ofConstraints = topologySpreadConstraints.map(({ labelSelector }) => {
     return { field: 'topologySpreadConstraint', selector: labelSelector, candidates, mayBeForeign: false }
   })
-  return [...ofAffinities, ...ofConstraints].flatMap((use) => findUnmatched(workload, use))
+  return [...ofAffinities, ...ofConstraints].flatMap((use) => examine(workload, use))
 }
 
-function listUnmatchedMonitorSelectors(object: ApiObject, services: readonly Service[]): UnmatchedSelector[] {
+function examineMonitorSelectors(object: ApiObject, services: readonly Service[]): ExaminedSelector[] {
   const monitor = readServiceMonitor(object, services)
   if (monitor === undefined) return []
   const { selector, candidates, mayBeForeign } = monitor
-  return [findUnmatched(object, { field: 'selector', selector, candidates, mayBeForeign })].flat()
+  return [examine(object, { field: 'selector', selector, candidates, mayBeForeign })].flat()
 }
 
 /** Returns the pod of a template, with the labels that the API server adds to that of a Job. */
@@ -119,6 +123,32 @@ function getLabelledPod(workload: ApiObject): Pod {
   return { ...pod, metadata: { ...pod.metadata, labels } }
 }
 
+function examineSelectors(view: ManifestView, list: (resource: string) => readonly ApiObject[]): ExaminedSelector[] {
+  const pods = [...(list('pods') as Pod[]), ...view.workloads.map(getLabelledPod)]
+  const all = { pods, namespaces: list('namespaces') }
+  const services = list('services') as Service[]
+  return listWorkingObjects(view).flatMap((object) => {
+    if (hasPodTemplate(object)) return examineSchedulingSelectors(object, all)
+    const isPolicy = object.kind === 'NetworkPolicy' && object.apiVersion === 'networking.k8s.io/v1'
+    return isPolicy
+      ? examinePolicySelectors(object as NetworkPolicyObject, all)
+      : examineMonitorSelectors(object, services)
+  })
+}
+
+/** A test may change labels on purpose, so any version may match. The present ones settle nearly every selector. */
+const listSelectors = memoizeByIdentity((view: ManifestView): readonly ExaminedSelector[] => {
+  const { reader, history } = view
+  const selectors = examineSelectors(view, reader.list)
+  if (selectors.every(({ isMatched }) => isMatched)) return selectors
+  return examineSelectors(view, (resource) => [...reader.list(resource), ...history.listVersions(resource)])
+})
+
+const identify = ({ owner, field, selector }: Omit<ExaminedSelector, 'isMatched'>) => ({
+  object: getId(owner),
+  detail: `${field} ${selector}`,
+})
+
 const SELECTOR_FIXES: Readonly<Record<string, string>> = {
   ServiceMonitor: 'Make the selector match the labels in the metadata of the Service, and not those of its pods.',
 }
@@ -128,25 +158,15 @@ export const unmatchedSelector = defineLintRule({
   summary:
     'A selector of a NetworkPolicy, a ServiceMonitor, a pod affinity or a topology spread constraint matches nothing, so the rule has no effect. A selector that may be meant for pods outside your manifests is reported only if it looks misspelt.',
   severity: 'warning',
+  warning: 'broken-reference',
+  listSound: (view) => listSelectors(view).flatMap((each) => (each.isMatched ? identify(each) : [])),
   detect(view) {
-    const { reader } = view
-    const pods = [...(reader.list('pods') as Pod[]), ...view.workloads.map(getLabelledPod)]
-    const all = { pods, namespaces: reader.list('namespaces') }
-    const listUnmatched = (object: ApiObject) => {
-      if (hasPodTemplate(object)) return listUnmatchedSchedulingSelectors(object, all)
-      const isPolicy = object.kind === 'NetworkPolicy' && object.apiVersion === 'networking.k8s.io/v1'
-      return isPolicy
-        ? listUnmatchedPolicySelectors(object as NetworkPolicyObject, all)
-        : listUnmatchedMonitorSelectors(object, reader.list('services') as Service[])
-    }
     const hasOperator = ({ metadata }: ApiObject) =>
-      listCustomHistory(reader).some((each) => mayCreatePods(each) && mayActIn(each, metadata.namespace))
-    return listWorkingObjects(view)
-      .flatMap(listUnmatched)
-      .filter(({ owner, nearest }) => nearest !== undefined || !hasOperator(owner))
+      listCustomHistory(view.reader).some((each) => mayCreatePods(each) && mayActIn(each, metadata.namespace))
+    return listSelectors(view)
+      .filter(({ owner, isMatched, nearest }) => !isMatched && (nearest !== undefined || !hasOperator(owner)))
       .map(({ owner, field, selector, nearest }) => ({
-        object: getId(owner),
-        detail: `${field} ${selector}`,
+        ...identify({ owner, field, selector }),
         message: `its ${field} selects ${selector}, which matches nothing`,
         evidence: [
           nearest

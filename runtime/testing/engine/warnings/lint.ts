@@ -2,9 +2,10 @@
  * Makes the warnings of a test from the problems that the lint rules find, such as an Ingress that names a missing
  * Service. It also warns of a Flux or Argo CD application that was not rendered. All of the work is done after the run.
  */
+import { groupBy } from '#actor-model/base/collections'
 import { getNotRenderedReason } from '#manifests/applications'
 import type { Cluster } from '#runtime/cluster/cluster'
-import type { WarningName } from '#runtime/cluster/config/warnings'
+import type { WarningId, WarningLevels, WarningName } from '#runtime/cluster/config/warnings'
 import { createObjectHistory, type ObjectHistory } from '#runtime/cluster-state/queries/object-history'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import { isProvided } from '#runtime/cluster-state/queries/provided-objects'
@@ -40,18 +41,40 @@ function requireSoundManifests(run: RunContext): void {
   const view = createHistoryView(names.readHistory(), cluster.options)
   for (const warning of listUnrenderedWarnings(view.history)) diagnostics.warn(warning)
   const dumped = listDumpedIds(cluster)
-  for (const rule of RULES.filter(({ warning }) => warning && run.isWarningOn(warning))) {
-    for (const sound of rule.listSound?.(view) ?? [])
-      if (!dumped.has(sound.object)) diagnostics.require(getSubject(sound))
-    for (const problem of rule.detect(view)) {
-      const { target = '' } = problem.reference ?? {}
-      // A provided IngressClass is never stored.
-      const isDeclaredClass = target.startsWith('IngressClass/') && isProvided(cluster.system, target)
-      if (dumped.has(problem.object) || isDeclaredClass || diagnostics.reportedAsMissing.has(target)) continue
-      diagnostics.require(getSubject(problem), toWarning(cluster, rule, problem))
-    }
+  const rules = RULES.filter(({ warning }) => run.isWarningOn(warning as WarningName))
+  for (const sound of rules.flatMap((rule) => rule.listSound?.(view) ?? []))
+    if (!dumped.has(sound.object)) diagnostics.require(getSubject(sound))
+  const found = rules.flatMap((rule) => rule.detect(view).map((problem) => ({ rule, problem })))
+  const isAccepted = ({ rule, problem: { object, detail } }: (typeof found)[number]): boolean =>
+    [detail, undefined].some((each) => run.options.warnings?.[formatAcceptedId(rule, object, each)] === 'off')
+  for (const group of groupBy(found, ({ problem }) =>
+    problem.target ? `${problem.object} ${problem.target}` : problem,
+  )) {
+    const [{ rule, problem }] = group
+    const { object, target = '' } = problem
+    // A provided IngressClass is never stored.
+    const isDeclaredClass = target.startsWith('IngressClass/') && isProvided(cluster.system, target)
+    const isKnown = diagnostics.reportedAsMissing.has(target) || group.some(isAccepted)
+    if (dumped.has(object) || isDeclaredClass || isKnown) continue
+    diagnostics.require(getSubject(problem), toWarning(cluster, rule, problem))
   }
 }
+
+/** An entry of the option `warnings` with this ID turns off a single problem. One without a detail covers its object. */
+const formatAcceptedId = ({ id, warning }: TestRule, object: string, detail: string | undefined): WarningId =>
+  `${warning as WarningName}:${[object, id, detail].filter(Boolean).join(' ')}`
+
+/** Returns the entries of the option `warnings` that keep a test quiet about these findings of the manifest check. */
+export function toAcceptedLevels(
+  findings: readonly { readonly object: string; readonly cause: string; readonly detail?: string | undefined }[],
+): WarningLevels {
+  const ids = findings.flatMap(({ object, cause, detail }) =>
+    RULES.filter(({ id }) => id === cause).map((rule) => formatAcceptedId(rule, object, detail)),
+  )
+  return Object.fromEntries(ids.map((id) => [id, 'off']))
+}
+
+export const isLintWarning = (id: string): boolean => RULES.some(({ warning }) => id.startsWith(`${warning}:`))
 
 /** Lists the warnings about missing objects and applications for a cluster that runs no test, as in `orrery serve`. */
 export function listMissingObjectWarnings(cluster: Cluster): WarningInput[] {

@@ -16,6 +16,8 @@ test.each<[string, string[], string[]]>([
   ['a port that the Service lacks', [service('web'), client(81)], ['variable WEB_PORT 81']],
   ['the port of the Service', [service('web'), client(80)], []],
   ['a Service that selects another workload', [...workloads, service('canary')], ['selected workload canary']],
+  ['a port that the Service once had', [service('web', 81), service('web'), client(81)], []],
+  ['a Service that has been switched from its namesake', [...workloads, service('web'), service('canary')], []],
   ['a Service that selects its namesake', [...workloads, service('web')], []],
 ])('%s', (_, documents, details) => {
   expect(listDetails('misspelt-name', ...documents)).toEqual(details)

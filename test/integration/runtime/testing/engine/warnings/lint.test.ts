@@ -1,5 +1,8 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
+import { loadConfig } from '#cli/public-api/node'
 import { MATCHER } from '#cli/public-api/vitest/front-end'
 import { READINESS_TEST } from '#cli/testing/runs/readiness-front-end'
 import { listPathScenarios } from '#cli/testing/test-files/model-scenarios'
@@ -13,6 +16,7 @@ import { runTaskSync } from '#runtime/testing/engine/task'
 import { addWarnings, judge, type Verdict } from '#runtime/testing/engine/verdict'
 import { SCENARIO } from '#runtime/testing/scenario/front-end'
 import { type RunScenarioOptions, runScenario, scenario } from '#runtime/testing/scenario/scenario'
+import { createTempDirectory } from '#test/support/cli'
 import { deployed, runBody } from '../fixtures.ts'
 
 const ROUTE = 'create ingress shop --class traefik --rule=shop.example.com/=web:80'
@@ -193,4 +197,67 @@ test('a Service whose named targetPort no pod declares gets the warning', () => 
   expect(warnings).toMatchObject([
     { id: 'broken-reference:Service/default/web', message: expect.stringContaining('the targetPort "http"') },
   ])
+})
+
+describe('names and selectors', () => {
+  const policy = (name: string, app: string) => ({
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name },
+    spec: { podSelector: { matchLabels: { app } } },
+  })
+  const getPolicyWarnings = ({ warnings }: Verdict) => warnings.filter(({ id }) => id.startsWith('broken-reference'))
+  const applyPolicy = (commands: readonly string[]) =>
+    runTest(
+      deployed.fork(),
+      ({ cluster }) => {
+        cluster.apply([policy('api', 'api')])
+        for (const command of commands) cluster.kubectl(command)
+      },
+      { lookAhead: 0 },
+      SCENARIO,
+    ).result
+
+  test('a selector is reported unless a pod has matched it, later in the run or in another run', () => {
+    const [without, later] = [applyPolicy([]), applyPolicy(['create deployment api --image nginx'])]
+    expect(getPolicyWarnings(judge([without]))).toMatchObject([
+      { message: 'NetworkPolicy/default/api: its podSelector selects app=api, which matches nothing.' },
+    ])
+    expect(getPolicyWarnings(judge([later]))).toEqual([])
+    expect(getPolicyWarnings(judge([without, later]))).toEqual([])
+  })
+
+  test('a misspelt class has one warning, whether or not the test has an IngressClass', () => {
+    const commands = [EXPOSE, ROUTE.replace('traefik', 'treafik')]
+    expect(play(commands).warnings).toMatchObject([{ message: expect.stringContaining('traefik seems to be meant') }])
+    const cluster = deployed.fork()
+    cluster.apply(
+      '{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: traefik}, spec: {controller: a.io/b}}',
+    )
+    expect(play(commands, { cluster }).warnings).toMatchObject([{ message: expect.stringContaining('never existed') }])
+  })
+
+  test('only the problem that the baseline accepts stays quiet', async () => {
+    const folder = createTempDirectory()
+    const accept = (text: string) => writeFileSync(join(folder, 'orrery.baseline.yaml'), text)
+    writeFileSync(join(folder, 'orrery.config.yaml'), 'nodes: 1\n')
+    const entry =
+      '{object: NetworkPolicy/default/a, cause: unmatched-selector, detail: podSelector app=old, experiments: [deploy]}'
+    const listWarned = async (app: string) => {
+      const verdict = runScenario(
+        scenario('policies', await loadConfig(folder), ({ cluster, kubectl, assert }) => {
+          kubectl('create deployment web --image nginx --replicas 0')
+          cluster.apply([policy('a', app)])
+          assert.ok(true)
+        }),
+        { lookAhead: 0 },
+      )
+      return getPolicyWarnings(verdict).map(({ object }) => object)
+    }
+    accept(`format: 1\nexperiments: [deploy]\nwarnings: [${entry}]\n`)
+    expect(await listWarned('old')).toEqual([])
+    expect(await listWarned('new')).toEqual(['NetworkPolicy/default/a'])
+    accept('format: [')
+    expect(await listWarned('old')).toEqual(['NetworkPolicy/default/a'])
+  })
 })
