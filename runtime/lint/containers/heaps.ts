@@ -7,13 +7,10 @@ import { defineLintRule, type Problem } from '../rule.ts'
 import { listAllContainers } from '../view.ts'
 
 /**
- * The variables that a runtime, or the start script of a common image, reads for its own process. Others, such as
- * `MAVEN_OPTS` or `AGENT_JAVA_OPTS`, may be meant for a program in another pod.
+ * The variables that the start script of a common image puts on the command line. Others, such as `MAVEN_OPTS` or
+ * `AGENT_JAVA_OPTS`, may be meant for a program in another pod.
  */
-const OPTION_VARIABLES = [
-  'JAVA_TOOL_OPTIONS',
-  'JDK_JAVA_OPTIONS',
-  '_JAVA_OPTIONS',
+const SCRIPT_VARIABLES = [
   'JAVA_OPTIONS',
   'JAVA_OPTS',
   'JAVA_OPTS_APPEND',
@@ -23,46 +20,75 @@ const OPTION_VARIABLES = [
   'OPENSEARCH_JAVA_OPTS',
   'LS_JAVA_OPTS',
   'KAFKA_HEAP_OPTS',
-  'NODE_OPTIONS',
 ]
 const HEAP_FLAG =
-  /(?<!\S)(?:-Xm(?<bound>[sx])(?<size>\d+)(?<unit>[kmgtKMGT]?)|--max[-_]old[-_]space[-_]size=(?<mebibytes>\d+))(?!\S)/g
+  /(?<![^\s"'])(?:(?:-Xm(?<bound>[sx])|-XX:MaxHeapSize=)(?<size>\d+)(?<unit>[kmgtKMGT]?)|--max[-_]old[-_]space[-_]size=(?<mebibytes>\d+))(?![^\s"';])/g
+/** What follows the archive is for the program, and not for the JVM. */
+const PROGRAM_ARGUMENTS = /(?<!\S)-jar\s+[^-\s$"][^;&|\n]*/g
+const SHELL_VARIABLE = /\$\{?(\w+)\}?/
 
 interface HeapFlag {
   readonly flag: string
   readonly bytes: number
-  readonly isInitialSize: boolean
+  readonly kind: 'java-maximum' | 'java-initial' | 'node'
   /** Where the flag is, as in `variable JAVA_OPTS`. */
   readonly origin: string
   /** Whether the flag may be part of a secret. */
   readonly isHidden: boolean
 }
 
-function listHeapFlags(setting: Setting): HeapFlag[] {
-  const { kind, name, value, isHidden } = setting
-  const isRead = kind === 'command' || kind === 'argument' || (kind === 'variable' && OPTION_VARIABLES.includes(name))
-  if (!isRead) return []
-  const text = kind === 'argument' ? `${name}=${value}` : value
-  return [...text.matchAll(HEAP_FLAG)].map(({ 0: flag, groups = {} }) => {
+const parseHeapFlags = (setting: Setting, text = setting.value): HeapFlag[] =>
+  [...text.matchAll(HEAP_FLAG)].map(({ 0: flag, groups = {} }) => {
     const { bound, mebibytes, size = mebibytes, unit = 'm' } = groups
     const bytes = Number(size) * 1024 ** ['', 'k', 'm', 'g', 't'].indexOf(unit.toLowerCase())
-    return { flag, bytes, isInitialSize: bound === 's', origin: describeSetting(setting), isHidden }
+    const javaKind = bound === 's' ? 'java-initial' : 'java-maximum'
+    const kind = mebibytes === undefined ? javaKind : 'node'
+    return { flag, bytes, kind, origin: describeSetting(setting), isHidden: setting.isHidden }
   })
+
+/**
+ * Lists the flags that may take effect. The last one counts, and a JVM reads JAVA_TOOL_OPTIONS, JDK_JAVA_OPTIONS, its
+ * command line and _JAVA_OPTIONS in this order. There can be several, because the order within a start script is unknown.
+ */
+function listDecidingFlags({ container, settings = [] }: ContainerSettings, kind: HeapFlag['kind']): HeapFlag[] {
+  const readVariable = (name: string): HeapFlag[] =>
+    settings.flatMap((each) => (each.kind === 'variable' && each.name === name ? parseHeapFlags(each) : []))
+  const commandLine = settings.flatMap((setting) => {
+    // The values of a repeated flag are joined by spaces.
+    if (setting.kind === 'argument')
+      return parseHeapFlags(setting, `${setting.name}=${setting.value.split(' ').at(-1)}`)
+    if (setting.kind !== 'command') return []
+    const parts = setting.value.replace(PROGRAM_ARGUMENTS, '').split(SHELL_VARIABLE)
+    return parts.flatMap((part, i) => (i % 2 === 0 ? parseHeapFlags(setting, part) : readVariable(part)))
+  })
+  const hasNoScript = /(^|\/)java$/.test(container.command?.[0] ?? '')
+  const isPlaced = (name: string): boolean => commandLine.some(({ origin }) => origin === `variable ${name}`)
+  const ofScript = hasNoScript ? [] : SCRIPT_VARIABLES.filter((name) => !isPlaced(name)).map(readVariable)
+  const steps = [
+    [readVariable(kind === 'node' ? 'NODE_OPTIONS' : 'JAVA_TOOL_OPTIONS')],
+    [readVariable('JDK_JAVA_OPTIONS')],
+    [...ofScript, commandLine],
+    [readVariable('_JAVA_OPTIONS')],
+  ]
+  const lastFlags = steps.map((sources) =>
+    sources.flatMap((flags) => flags.findLast((each) => each.kind === kind) ?? []),
+  )
+  return lastFlags.findLast((flags) => flags.length > 0) ?? []
 }
 
-/** Returns a flag that exceeds the limit, unless another flag for the same size fits and might override it. */
-function findOversizedHeap({ container, settings = [] }: ContainerSettings): HeapFlag | undefined {
-  const limitBytes = parseQuantityValue(container.resources?.limits?.['memory'])
+/** Returns a flag that exceeds the limit, unless another one that may take effect fits. */
+function findOversizedHeap(each: ContainerSettings): HeapFlag | undefined {
+  const limitBytes = parseQuantityValue(each.container.resources?.limits?.['memory'])
   if (limitBytes === 0) return undefined
-  const flags = settings.flatMap(listHeapFlags)
-  const maximums = flags.filter(({ isInitialSize }) => !isInitialSize)
-  const deciding = maximums.length > 0 ? maximums : flags
+  const maximums = [...listDecidingFlags(each, 'java-maximum'), ...listDecidingFlags(each, 'node')]
+  const deciding = maximums.length > 0 ? maximums : listDecidingFlags(each, 'java-initial')
   return deciding.every(({ bytes }) => bytes > limitBytes) ? deciding[0] : undefined
 }
 
 export const oversizedHeap = defineLintRule({
   id: 'oversized-heap',
-  summary: "The heap size of a JVM or of Node.js, such as `-Xmx1g`, exceeds the container's memory limit.",
+  summary:
+    "The heap size of a JVM or of Node.js, such as `-Xmx1g`, exceeds the container's memory limit. Of several such flags, the last one counts.",
   severity: 'warning',
   detect: (view) =>
     listAllContainers(view).flatMap((each): Problem | [] => {

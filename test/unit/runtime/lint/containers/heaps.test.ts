@@ -18,6 +18,37 @@ test.each<[string, string, string[]]>([
   ['a flag that overrides the variable', `${env({ JAVA_OPTS: '-Xmx1g' })}, args: [-Xmx256m]`, []],
   ['Node.js', 'command: [node, --max-old-space-size=4096, app.js]', ['--max-old-space-size=4096']],
   ['Node.js within the limit', env({ NODE_OPTIONS: '--max_old_space_size=400' }), []],
+  ['the last maximum is too large', env({ JAVA_OPTS: '-Xmx256m -Xmx1g' }), ['-Xmx1g']],
+  ['the last maximum fits', env({ JAVA_OPTS: '-Xmx1g -XX:MaxHeapSize=256m' }), []],
+  [
+    'JDK_JAVA_OPTIONS follows JAVA_TOOL_OPTIONS',
+    env({ JDK_JAVA_OPTIONS: '-Xmx1g', JAVA_TOOL_OPTIONS: '-Xmx256m' }),
+    ['-Xmx1g'],
+  ],
+  [
+    'the command line follows both',
+    `${env({ JDK_JAVA_OPTIONS: '-Xmx256m' })}, command: [java, -Xmx1g]`,
+    ['the heap size'],
+  ],
+  [
+    '_JAVA_OPTIONS follows the command line',
+    `${env({ _JAVA_OPTIONS: '-Xmx1g' })}, command: [java, -Xmx256m]`,
+    ['-Xmx1g'],
+  ],
+  ['an argument of the program', 'command: [java, -Xmx256m, -jar, app.jar, -Xmx1g]', []],
+  [
+    'a variable at the end of a script',
+    `${env({ JAVA_OPTS: '-Xmx1g' })}, command: [sh, -c, 'java -Xmx256m $JAVA_OPTS -jar a.jar']`,
+    ['-Xmx1g'],
+  ],
+  [
+    'a variable that a script overrides',
+    `${env({ JAVA_OPTS: '-Xmx1g' })}, command: [sh, -c, 'java $JAVA_OPTS -Xmx256m -jar a.jar']`,
+    [],
+  ],
+  ['a variable that no script reads', `${env({ JAVA_OPTS: '-Xmx1g' })}, command: [java, -jar, a.jar]`, []],
+  ['two variables in an unknown order', env({ JAVA_OPTS: '-Xmx256m', CATALINA_OPTS: '-Xmx1g' }), []],
+  ['the last flag of Node.js', 'command: [node, --max-old-space-size=4096, --max-old-space-size=400]', []],
   ['a variable for another program', env({ AGENT_JAVA_OPTS: '-Xmx4g' }), []],
 ])('the heap is compared with a limit of 512Mi: %s', (_, fields, flags) => {
   expect(listFlags(fields)).toEqual(flags)
