@@ -1,6 +1,7 @@
 /** The tables of lint rules. Every rule that one of the modules in `LINT_RULES` exports is in that table. */
 
 import { compareStrings } from '#base/collections/compare'
+import * as disks from './containers/disks.ts'
 import * as heaps from './containers/heaps.ts'
 import * as mounts from './containers/mounts.ts'
 import * as passwords from './containers/passwords.ts'
@@ -29,7 +30,7 @@ export const listRules = <Exports extends object>(exports: Exports) =>
 /** The rules that the manifest check runs, by their folder. */
 export const LINT_RULES = {
   references: listRules({ ...findings, ...names, ...selectors }),
-  containers: listRules({ ...heaps, ...mounts, ...passwords, ...ports, ...tags }),
+  containers: listRules({ ...disks, ...heaps, ...mounts, ...passwords, ...ports, ...tags }),
   delivery: listRules({ ...hooks, ...objects, ...templates }),
 }
 

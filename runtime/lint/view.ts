@@ -25,7 +25,8 @@ export interface ManifestView extends SettingSource {
   readonly stored: readonly ApiObject[]
   /** Every version of every object that the cluster has had. */
   readonly history: ObjectHistory
-  readonly options: Pick<ResolvedClusterOptions, 'externalHosts' | 'images' | 'ingress'>
+  readonly options: Pick<ResolvedClusterOptions, 'externalHosts' | 'images' | 'ingress'> &
+    Partial<Pick<ResolvedClusterOptions, 'objects'>>
   /** Whether the user has asked to assume that the real cluster has whatever the manifests lack. */
   readonly assumeMissing?: boolean
   /** Whether the object has visibly failed. The report of that failure then stands for its cause. */

@@ -34,6 +34,8 @@ export function describePostgres(version: Version, mountPaths: readonly string[]
     passwords: [['POSTGRES_PASSWORD']],
     initVariables: ['POSTGRES_PASSWORD', 'POSTGRES_PASSWORD_FILE', 'POSTGRES_HOST_AUTH_METHOD'],
     dataVersion: formatMajorVersion(version) ?? '',
+    // See `create_data_directory` in src/bin/initdb/initdb.c.
+    refusesLostAndFound: true,
     ...(tagMajor === undefined && ({ isVersionAssumed: true } as const)),
   }
   if (major < MOVE_VERSION) return { ...common, volumes: [OLD_DIRECTORY], directory: OLD_DIRECTORY }

@@ -120,6 +120,8 @@ export interface DatabaseImage {
   readonly initVariables?: readonly string[]
   /** The version that it stores with its data, or an empty text if the tag does not tell. */
   readonly dataVersion?: string
+  /** Set if it initializes no directory that contains lost+found, as the root of a new disk does. */
+  readonly refusesLostAndFound?: boolean
   /** Returns the folder within the data directory, if each node name has data of its own. */
   readonly getNodeFolder?: (variables: Readonly<Record<string, string>>) => string
   /** Set if the paths depend on a version that the tag does not give. */

@@ -192,6 +192,13 @@ export const WARNINGS = {
     cure: 'Correct the reference. If your platform supplies the missing object, list it under the option `provided`, add it to the test, or turn the warning off for the object that refers to it.',
     subject: 'the object that has the reference, such as `Ingress/default/web`',
   },
+  'unwritable-disk': {
+    group: 'Setup',
+    meaning:
+      'A container probably [cannot use a new disk of your cloud](findings.md#unwritable-disk), although the simulator has let it.',
+    cure: 'Set `fsGroup` in the pod, or keep the data of PostgreSQL in a directory below the mount, with `PGDATA`.',
+    subject: 'the workload, such as `StatefulSet/default/db`',
+  },
   'missing-topology': {
     group: 'Setup',
     meaning:

@@ -41,6 +41,8 @@ spec:
             - name: POSTGRES_PASSWORD
               valueFrom:
                 secretKeyRef: { name: {{ $name }}, key: password }
+            # initdb refuses the root of a cloud's disk, which contains lost+found.
+            - { name: PGDATA, value: /var/lib/postgresql/data/pgdata }
           ports:
             - containerPort: 5432
           readinessProbe:

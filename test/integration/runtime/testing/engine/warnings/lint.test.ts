@@ -9,7 +9,7 @@ import { listPathScenarios } from '#cli/testing/test-files/model-scenarios'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
 import { MANIFEST_CHECK } from '#runtime/manifest-check/front-end'
-import { runModel } from '#runtime/public-api/testing'
+import { checkManifests, runModel } from '#runtime/public-api/testing'
 import type { FrontEnd } from '#runtime/testing/engine/front-end'
 import { runTest } from '#runtime/testing/engine/run'
 import { runTaskSync } from '#runtime/testing/engine/task'
@@ -260,4 +260,25 @@ describe('names and selectors', () => {
     accept('format: [')
     expect(await listWarned('old')).toEqual(['NetworkPolicy/default/a'])
   })
+})
+
+test('a test and the check both warn of a new cloud disk that its user cannot write to', () => {
+  const manifests = `
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: a}
+spec:
+  securityContext: {runAsUser: 7}
+  volumes: [{name: v, persistentVolumeClaim: {claimName: a}}]
+  containers: [{name: a, image: shop/notes:1, volumeMounts: [{name: v, mountPath: /v}]}]`
+  const cluster = { nodes: 1, zones: 1, cloud: 'aws' } as const
+  const starts = scenario('starts', { ...cluster, manifests }, ({ waitForReady }) => void waitForReady())
+  expect(runScenario(starts, { lookAhead: 0 })).toMatchObject({
+    status: 'passed',
+    warnings: [{ id: 'unwritable-disk:Pod/default/a' }],
+  })
+  const { findings } = checkManifests(manifests, { cluster, experiments: ['deploy'], verify: false, lookAhead: 0 })
+  expect(findings).toMatchObject([{ cause: 'unwritable-disk', severity: 'warning' }])
 })
