@@ -81,7 +81,7 @@ function checkCertifiedHosts({ reader: { list }, history }: ManifestView, ingres
 }
 
 function checkIngressClass({ reader: { list } }: ManifestView, ingress: Ingress): NameTypo[] {
-  const isKnown = recognizeIngressController(list, ingress).id !== 'unknown'
+  const isKnown = !recognizeIngressController(list, ingress).isUnknown
   const classes = [...listNames(list(INGRESS_CLASSES)), ...ROUTE_CONTROLLER_IDS]
   const typos = isKnown
     ? []
