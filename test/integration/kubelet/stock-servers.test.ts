@@ -36,7 +36,7 @@ function start(cluster: Cluster, { container, spec = {}, annotations = {} }: Pod
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
   const pod = makePod('db', { container: { name: 'c', ...container }, spec: { volumes, ...spec } })
   cluster.apply({ ...pod, metadata: { ...pod.metadata, annotations } })
-  cluster.run('45s')
+  cluster.run('25s')
   return cluster
 }
 

@@ -3,7 +3,7 @@ import { resolveContainerProgram } from '#machines/container/program'
 
 const resolveArgv = (image: string, config: object) =>
   resolveContainerProgram({
-    config: { metadata: { name: 'c', attempt: 0 }, annotations: {}, envs: [], resources: {}, ...config },
+    config: { image, metadata: { name: 'c', attempt: 0 }, annotations: {}, envs: [], resources: {}, ...config },
     image,
     behaviours: [],
   } as never).argv
