@@ -3,8 +3,25 @@
  * problems into findings, and a test turns them into warnings. See docs/internals/changes.md#add-a-lint-rule.
  */
 
-import type { Reference } from './references/reference.ts'
+import type { ApiObject } from '#protocol/objects'
 import type { ManifestView } from './view.ts'
+
+export interface Reference {
+  /** The object that has the reference. */
+  readonly from: ApiObject
+  /** Follows the object's ID in a sentence, as `scales Deployment web` does. It identifies the reference across runs. */
+  readonly claim: string
+  /** Follows "but", and says what exists instead. Undefined if the reference has resolved, or is assumed to. */
+  readonly problem: string | undefined
+  /** The Service whose absence is the problem, as `Service/namespace/name`. */
+  readonly missingService?: string
+  /** The host that a setting names, with its port if it has one. */
+  readonly address?: string
+  /** The object or key that is referred to, as `formatTarget` names it. */
+  readonly target?: string
+  /** Replaces the rule's `fix` for this problem. */
+  readonly fix?: string
+}
 
 export interface Problem {
   /** As `Kind/namespace/name`. */

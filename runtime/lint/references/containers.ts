@@ -5,13 +5,13 @@ import { getKeys, getPlaceholderReason } from '#manifests/placeholders'
 import type { core } from '#protocol/objects'
 import type { ObjectHistory } from '#runtime/cluster-state/queries/object-history'
 import { getArguments, listContainers } from '#runtime/cluster-state/queries/pod-templates'
+import type { Reference } from '../rule.ts'
 import {
   defineReferenceRule,
   formatAlternatives,
   listPodTemplates,
   listVersionsOf,
   type PodTemplate,
-  type Reference,
 } from './reference.ts'
 
 /** Lists every key that a ConfigMap or Secret has had. Returns undefined if it never existed, or is a placeholder. */

@@ -1,4 +1,5 @@
 /** The rule for what pods and claims require: Secrets and ConfigMaps with their keys, claims, classes and accounts. */
+
 import { listObjectReferences, type ManifestReference } from '#manifests/placeholders'
 import { describeUnmetReferences } from '#manifests/platform-objects'
 import { findUnmetReferences, formatTarget, type UnmetReference } from '#manifests/unmet-references'
@@ -9,13 +10,13 @@ import { isAddon } from '#runtime/cluster-state/queries/addons'
 import type { ObjectHistory } from '#runtime/cluster-state/queries/object-history'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import { findReferenceSource } from '#runtime/cluster-state/queries/reference-sources'
+import type { Reference } from '../rule.ts'
 import {
   defineReferenceRule,
   formatAlternatives,
   listNeighbours,
   listPodTemplates,
   listVersionsOf,
-  type Reference,
 } from './reference.ts'
 import { listCustomHistory } from './suppliers.ts'
 

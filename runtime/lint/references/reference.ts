@@ -12,25 +12,8 @@ import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import type { ObjectHistory } from '#runtime/cluster-state/queries/object-history'
 import { getId, getTemplatePod } from '#runtime/cluster-state/queries/pod-templates'
 import { WORKLOAD_RESOURCES } from '#runtime/cluster-state/queries/workloads'
-import type { LintRule, Problem } from '../rule.ts'
+import type { LintRule, Problem, Reference } from '../rule.ts'
 import type { ManifestView } from '../view.ts'
-
-export interface Reference {
-  /** The object that has the reference. */
-  readonly from: ApiObject
-  /** Follows the object's ID in a sentence, as `scales Deployment web` does. It identifies the reference across runs. */
-  readonly claim: string
-  /** Follows "but", and says what exists instead. Undefined if the reference has resolved, or is assumed to. */
-  readonly problem: string | undefined
-  /** The Service whose absence is the problem, as `Service/namespace/name`. */
-  readonly missingService?: string
-  /** The host that a setting names, with its port if it has one. */
-  readonly address?: string
-  /** The object or key that is referred to, as `formatTarget` names it. */
-  readonly target?: string
-  /** Replaces the rule's `fix` for this problem. */
-  readonly fix?: string
-}
 
 /** Describes a reference to an object of `namespace` that no ReferenceGrant has permitted. */
 export const describeMissingGrant = ({ kind, metadata }: ApiObject, namespace: string | undefined) => ({

@@ -22,13 +22,13 @@ import {
 } from '#machines/addons/ingress/ingresses/routing'
 import { type ApiObject, type networking, objectKey, type Service } from '#protocol/objects'
 import type { ObjectHistory } from '#runtime/cluster-state/queries/object-history'
+import type { Reference } from '../rule.ts'
 import {
   defineReferenceRule,
   describeMissingGrant,
   describeMissingService,
   formatAlternatives,
   listVersionsOf,
-  type Reference,
 } from './reference.ts'
 import { mayOperatorCreate } from './suppliers.ts'
 

@@ -18,13 +18,13 @@ import {
 } from '#runtime/cluster-state/queries/pod-templates'
 import { getTargetPort, isMetricsPort, listWithoutTargetPort } from '#runtime/cluster-state/queries/ports'
 import { getUserProfile } from '#runtime/cluster-state/queries/user-profile'
+import type { Reference } from '../rule.ts'
 import {
   defineReferenceRule,
   formatAlternatives,
   listPodTemplates,
   listTemplatesIn,
   type PodTemplate,
-  type Reference,
   type ReferenceOptions,
   TEMPLATE_RESOURCES,
 } from './reference.ts'
