@@ -23,6 +23,16 @@ const BUSYBOX: StockImage = {
   shell: 'ash',
   missingTools: ['bash', 'dash'],
   hasStandaloneNslookup: ([major, minor = Infinity]) => major !== 1 || minor >= 29,
+  // Its Dockerfile creates each missing home directory of /etc/passwd for its user.
+  directoryOwners: {
+    '/etc/network': 0,
+    '/home': 65_534,
+    '/lib64': 0,
+    '/usr/sbin': 1,
+    '/var/spool': 0,
+    '/var/spool/mail': 8,
+    '/var/www': 0,
+  },
   profile: { sizeBytes: 2_130_616, entrypoint: ['sh'], toolsOnly: true, user: 0 },
 }
 

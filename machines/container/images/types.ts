@@ -32,6 +32,8 @@ export interface StockImage {
   readonly missingTools?: readonly string[]
   /** Whether its `nslookup` sends its own queries, without the C library. */
   readonly hasStandaloneNslookup?: (version: Version) => boolean
+  /** Set for a base image without packages: its directories besides those of every image, each with its owner's UID. */
+  readonly directoryOwners?: Readonly<Record<string, number>>
   /** Set if its entry point is `node`, which a Dockerfile that starts from it inherits. */
   readonly hasNodeEntryPoint?: true
   /** Set if its entry point is this program, whose arguments declare its usage of CPU and memory. */

@@ -1,6 +1,6 @@
 /** Files that the simulator lacks but the real container may have, from its image or from an unknown program. */
 import { findMountForPath, getFileEntry, markContentUnknown, UNKNOWN_CONTENT_KEY } from '../files.ts'
-import { findDirectoryOwners } from '../images/busybox.ts'
+import { findImageFacts } from '../images/lookup.ts'
 import { UnsupportedScriptError } from './limits.ts'
 import { recordShellSimulationGap, type ShellProcess, type ShellRunContext } from './process.ts'
 
@@ -32,12 +32,12 @@ export const isUnknownProgramFile = (context: ImageContext, path: string): boole
 
 /** Like `isUnknownFile`, but leaves out what the packages of a base image may contain. */
 export function isLikelyDirectory(run: ShellRunContext, path: string): boolean {
-  const directoryOwners = findDirectoryOwners(run.image)
+  const { directoryOwners } = findImageFacts(run.image)
   const isInBaseImage = directoryOwners === undefined ? DISTRIBUTION_DIRECTORY.test(path) : path in directoryOwners
   return isUnknownProgramFile(run, path) || isUnknownPath(run, path, isInBaseImage)
 }
 
-const hasPackages = ({ image }: ShellRunContext): boolean => findDirectoryOwners(image) === undefined
+const hasPackages = ({ image }: ShellRunContext): boolean => findImageFacts(image).directoryOwners === undefined
 
 /** @param path An absolute path. */
 export const isUnknownFile = (run: ShellRunContext, path: string): boolean =>

@@ -3,7 +3,6 @@
  * have one user, so the image's own directories are the only ones that belong to someone else.
  */
 import { findFileWriteError, findMountForPath, getFileEntry, isWithinPath } from '../files.ts'
-import { findDirectoryOwners } from '../images/busybox.ts'
 import { findImageFacts } from '../images/lookup.ts'
 import { lacksSpace, NO_SPACE, recordShellSimulationGap, type ShellRunContext } from './process.ts'
 import { assumeDirectoryExists } from './unknown-files.ts'
@@ -28,12 +27,14 @@ export function findWriteDenial(
   const isMounted = findMountForPath(run.files, path) !== undefined || path === run.settings.terminationMessagePath
   if (uid === 0 || isMounted) return undefined
   const allows = (directory: string) => isWithinPath(path, directory) && (change === 'write' || path !== directory)
-  const directoryOwners = findDirectoryOwners(run.image) ?? {}
+  const { directoryOwners = {}, profile, shell } = findImageFacts(run.image)
   const ownsPath = Object.entries(directoryOwners).some(([directory, owner]) => owner === uid && allows(directory))
   if (ownsPath || WORLD_WRITABLE.some(allows)) return undefined
-  const { profile, shell } = findImageFacts(run.image)
   const isStockBusyBox = profile?.toolsOnly === true && shell === 'ash' && !run.hasOtherPrograms
-  if (isStockBusyBox && !isWithinPath(path, '/proc')) return PERMISSION_DENIED
+  // The simulator does not follow the link from /var/run to /run, which may lead into a volume.
+  const linkedPath = isWithinPath(path, '/var/run') ? path.slice('/var'.length) : `/var${path}`
+  const mayBeMounted = /^(?:\/var)?\/run\//.test(path) && findMountForPath(run.files, linkedPath) !== undefined
+  if (isStockBusyBox && !mayBeMounted && !isWithinPath(path, '/proc')) return PERMISSION_DENIED
   recordShellSimulationGap(run, 'process-environment', `a user other than root may write in /${path.split('/')[1]}`)
   return undefined
 }

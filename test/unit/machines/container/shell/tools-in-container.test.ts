@@ -175,3 +175,13 @@ test.each([
 ])('the user %d in %s ends `%s` with %d', (user, image, script, exitCode) => {
   expect(run(script, image, { settings: { user, terminationMessagePath: '/message' } }).exitCode).toBe(exitCode)
 })
+
+test.each([
+  ['/var/run/app', '/run/app/a', 0],
+  ['/run/app', '/var/run/app/a', 0],
+  ['/run/app', '/var/run/a', 1],
+])('a user other than root in alpine, with a volume at %s, ends `touch %s` with %d', (path, file, exitCode) => {
+  const mount = { volume: 'run', path, subPath: '', readOnly: false, files: emptyFileSystem.files }
+  const files = { ...emptyFileSystem, mounts: [mount] }
+  expect(run(`touch ${file}`, 'alpine', { files, settings: { user: 1_234 } }).exitCode).toBe(exitCode)
+})
