@@ -23,8 +23,7 @@ export const startNginx =
   (defaultPort: number) =>
   ({ argv, config, files }: ImageLaunch): ServerStart => {
     const hasOwnCommand = argv.length > 0 && !NGINX_SERVER.command.test(argv.join(' '))
-    if (hasOwnCommand) return {}
-    const hasOwnTemplates = config.envs.some(({ key }) => key === NGINX_SERVER.configVariable)
-    const start = readNginxConfiguration(files, defaultPort)
-    return hasOwnTemplates ? { failure: start.failure } : start
+    // With these variables, the entry point may render any file, even the main one.
+    const movesTemplates = config.envs.some(({ key }) => /^NGINX_ENVSUBST_\w+_DIR$/.test(key))
+    return hasOwnCommand || movesTemplates ? {} : readNginxConfiguration(files, defaultPort)
   }

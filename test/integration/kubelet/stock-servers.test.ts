@@ -202,6 +202,13 @@ describe('nginx', () => {
     expect(cluster.exec('db', 'curl -s -o /dev/null -w %{http_code} http://127.0.0.1:81').stdout).toBe('200')
   })
 
+  test('starts with any site if its entry point may render the main file', () => {
+    const cluster = base.fork()
+    cluster.apply(toSite('location / {}'))
+    const env = toEnv({ NGINX_ENVSUBST_OUTPUT_DIR: '/etc/nginx' })
+    expect(describeOutcome(start(cluster, { container: { ...container, env }, spec: { volumes } }))).toBe('ready')
+  })
+
   test.each([
     ['events {} http { server { listen 81; } }', 'crash', 'Mount the file as /etc/nginx/nginx.conf'],
     ['server { listen [::]:81; }', 'readiness-probe', 'as with "listen 81;"'],
