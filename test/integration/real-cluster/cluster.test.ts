@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { matchers } from '#cli/public-api/vitest/matchers'
+import { matchers } from '#cli/public-api/vitest/all-matchers'
 import { addStorageWriteListener } from '#machines/control-plane/kube-apiserver/storage/write-listeners'
 import type { ApiObject } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { UsageError } from '#actor-model/options/usage-error'
-import { matchers } from '#cli/public-api/vitest/matchers'
+import { matchers } from '#cli/public-api/vitest/all-matchers'
 import { adaptToContain } from '#cli/public-api/vitest/to-contain'
 import type { ApiObject } from '#protocol/objects'
 import type { Cluster } from '#runtime/cluster/cluster'

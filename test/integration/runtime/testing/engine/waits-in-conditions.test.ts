@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { matchers } from '#cli/public-api/vitest/matchers'
+import { matchers } from '#cli/public-api/vitest/all-matchers'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { passes } from '#runtime/public-api/index'
 import { runModel } from '#runtime/public-api/testing'

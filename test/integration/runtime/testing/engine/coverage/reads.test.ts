@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
-import { matchers } from '#cli/public-api/vitest/matchers'
+import { matchers } from '#cli/public-api/vitest/all-matchers'
 import {
   type Cluster,
   createCluster,

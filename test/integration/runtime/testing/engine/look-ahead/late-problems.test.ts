@@ -1,7 +1,7 @@
 /** Further tests that aim at the rules of the engine, through each kind of test. */
 import { describe, expect, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
-import { matchers } from '#cli/public-api/vitest/matchers'
+import { matchers } from '#cli/public-api/vitest/all-matchers'
 import type { Cluster } from '#runtime/cluster/cluster'
 import type { ClusterOptions } from '#runtime/cluster-state/options/options'
 import { checkScenario, runModel } from '#runtime/public-api/testing'

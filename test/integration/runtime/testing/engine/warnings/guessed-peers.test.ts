@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
-import { matchers } from '#cli/public-api/vitest/matchers'
+import { matchers } from '#cli/public-api/vitest/all-matchers'
 import type { NetworkPolicyObject } from '#protocol/cni'
 import type { Cluster } from '#runtime/cluster/cluster'
 import { createCluster } from '#runtime/cluster/create'
