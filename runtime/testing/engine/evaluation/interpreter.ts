@@ -44,9 +44,23 @@ export class ConditionInterpreter {
 
   /** Like `attempt`, for a system that is not simulated, whose conditions may be async. */
   *attemptTask(call: () => unknown): Task<Attempt> {
+    const attempt = this.startAttempt(call)
+    return 'value' in attempt ? attempt : yield* attempt
+  }
+
+  /** Like `attemptTask`, but it calls the condition at once, and returns a task only if there is a promise to await. */
+  startAttempt(call: () => unknown): Attempt | Task<Attempt> {
     try {
       const result = call()
-      return this.interpretResult(isPromiseLike(result) ? yield result : result)
+      return isPromiseLike(result) ? this.awaitResult(result) : this.interpretResult(result)
+    } catch (error) {
+      return this.interpretError(error)
+    }
+  }
+
+  private *awaitResult(promise: PromiseLike<unknown>): Task<Attempt> {
+    try {
+      return this.interpretResult(yield promise)
     } catch (error) {
       return this.interpretError(error)
     }

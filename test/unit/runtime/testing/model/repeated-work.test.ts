@@ -88,6 +88,30 @@ it('keeps an assignment to a snapshot from the other steps', async () => {
   expect(await runModel({ ...test, count: 2, assertions: { '*': overwrite } })).toMatchObject({ status: 'passed' })
 })
 
+it.for([
+  { name: 'none is false', falseKey: undefined, status: 'passed', called: ['a', 'a.b', '*'] },
+  { name: 'the async one is false', falseKey: 'a.b', status: 'failed', called: ['a', 'a.b'] },
+  { name: 'the one after the async one is false', falseKey: '*', status: 'failed', called: ['a', 'a.b', '*'] },
+])('calls the conditions of a state in turn, if one is async and $name', async ({ falseKey, status, called }) => {
+  const machine = createMachine({ initial: 'a', states: { a: { initial: 'b', states: { b: {} } } } })
+  const systems: string[][] = []
+  const setup = (): string[] => {
+    const calls: string[] = []
+    systems.push(calls)
+    return calls
+  }
+  const check = (key: string) => (calls: string[]) => {
+    calls.push(key)
+    return key !== falseKey
+  }
+  const checkLater = (calls: string[]) => Promise.resolve(calls).then(check('a.b'))
+  const states = { a: check('a'), 'a.b': checkLater, '*': check('*') }
+  const verdict = await runModel({ machine, setup, events: {}, states })
+  expect(verdict.status).toBe(status)
+  expect(verdict.failures[0]?.property).toBe(falseKey)
+  expect(systems[0]).toEqual(called)
+})
+
 it('lets two turns of the microtask queue pass after an action before the state is checked', async () => {
   const { test } = createCounterTest()
   const up = (system: Counter) => queueMicrotask(() => queueMicrotask(() => test.events.up(system)))
