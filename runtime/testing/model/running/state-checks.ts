@@ -18,6 +18,8 @@ export interface StateChecks {
   /** The functions of the model get copies, so that an assignment to the snapshot reaches no other step. */
   readonly snapshot: AnyMachineSnapshot
   readonly conditions: readonly ActiveCondition[]
+  /** Whether a condition has the option `within` or `stableFor`. */
+  readonly hasWaitOptions: boolean
   readonly assertions: readonly (readonly [string, ParsedModelTest['assertions'][string]])[]
 }
 
@@ -43,7 +45,13 @@ function computeStateChecks(test: ParsedModelTest, snapshot: AnyMachineSnapshot)
     condition,
     wait: { within: within ?? test.within, stableFor: stableFor ?? test.stableFor },
   }))
-  return { snapshot: withCheckedMatches(snapshot), conditions, assertions: selectActive(test.assertions, snapshot) }
+  const hasWaitOptions = conditions.some(({ wait }) => wait.within || wait.stableFor)
+  return {
+    snapshot: withCheckedMatches(snapshot),
+    conditions,
+    hasWaitOptions,
+    assertions: selectActive(test.assertions, snapshot),
+  }
 }
 
 /** Selects the entries of a test's `states` or `assertions` that apply in a snapshot. */
