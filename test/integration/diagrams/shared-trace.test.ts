@@ -119,7 +119,6 @@ describe('the diagrams of one moment', () => {
     const cluster = deployed.fork()
     expect(drawSequence(cluster)).not.toContain('checkpoint')
     cluster.note('checkpoint')
-    cluster.kubectl('scale deployment web --replicas=0')
     expect(drawSequence(cluster)).toContain('checkpoint')
   })
 
