@@ -1,4 +1,6 @@
 /** Finds what a run of tests has left behind in its process, and what a new process would therefore not have. */
+import { subscribe } from 'node:diagnostics_channel'
+import type { Server } from 'node:net'
 import { clearTimeout, setTimeout } from 'node:timers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { chai, expect } from 'vitest'
@@ -15,6 +17,8 @@ const SETTLE_LIMIT_MS = 200
 const SETTLE_INTERVAL_MS = 20
 
 const unreferencedTimers = new Set<NodeJS.Timeout>()
+/** Node.js does not list a server that is unreferenced, and lists one on a Unix socket as it does Vitest's pipes. */
+const servers = new Set<Server>()
 let addedSerializerCount = 0
 
 /** Records what neither Node.js nor Vitest can list. */
@@ -27,6 +31,7 @@ export function trackHiddenState(): void {
     unreferencedTimers.add(this)
     return unref.call(this)
   }
+  subscribe('tracing:net.server.listen:asyncStart', (message) => servers.add((message as { server: Server }).server))
   const { addSnapshotSerializer } = expect
   // The `expect` of a test's context is copied from Chai's.
   for (const each of [expect, chai.expect as typeof expect])
@@ -78,10 +83,12 @@ export function findChange(before: SharedState): string | undefined {
   return [...after.keys(), ...before.keys()].find(isChanged)
 }
 
-/** Returns the kind of a pending timer, socket, child process or request. The pipes are those to Vitest. */
+/** Returns the kind of a pending timer, server, socket, child process or request. The pipes are those to Vitest. */
 function findResource(): string | undefined {
   for (const timer of unreferencedTimers) if (Reflect.get(timer, '_destroyed')) unreferencedTimers.delete(timer)
   if (unreferencedTimers.size > 0) return 'Timeout'
+  for (const server of servers) if (!server.listening) servers.delete(server)
+  if (servers.size > 0) return 'server'
   return process.getActiveResourcesInfo().find((kind) => kind !== 'PipeWrap')
 }
 

@@ -68,6 +68,7 @@ test('one process serves edits of everything that a test reads, as a new process
   const first = await rerun(edited, passesFirst)
   const printed = JSON.stringify(first.outcome)
   for (const note of ['Assumptions', 'Skipping', 'no-such-warning']) expect(printed).toContain(note)
+  if (isHelmInstalled()) expect(printed).toContain('values are not validated')
 
   const second = await rerun(edited, (subject) => !passesFirst(subject))
   if (IS_SOAK) expect(second.outcome).toEqual((await cold.run(second.files)).outcome)

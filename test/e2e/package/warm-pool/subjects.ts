@@ -140,7 +140,7 @@ import step from './step.ts'
 testModel({
   machine: createMachine({ id: 'lamp', initial: 'off', states: { off: { on: { press: 'on' } }, on: {} } }),
   setup: () => ({ level: 0 }),
-  events: { press: (lamp) => void (lamp.level += step) },
+  events: { press: (lamp) => void (lamp.level = step) },
   states: { off: (lamp) => lamp.level === 0, on: (lamp) => lamp.level === 1 },
 })`,
     },
@@ -151,6 +151,8 @@ testModel({
     needsHelm: true,
     files: {
       ...CHART,
+      // Its notice must appear although the rerun reuses Helm's output.
+      'chart/values.schema.json': '{ "$ref": "other.json" }',
       ...toTest(
         `const cluster = createCluster({ apiOnly: true })
         cluster.helm(['install', 'app', here + '/chart'])
@@ -276,6 +278,13 @@ spec: { selector: { app: web }, ports: [{ port: 53, protocol: UDP }] }`,
     'serializer',
     "expect.addSnapshotSerializer({ test: (value) => value === 7, print: () => 'seven' })",
     'expect(7).toMatchInlineSnapshot(`seven`)',
+  ),
+  leaveBehind(
+    'server',
+    `fs.rmSync(here + '/socket', { force: true })
+    await once(net.createServer((socket) => socket.end()).listen(here + '/socket').unref(), 'listening')`,
+    "expect(await once(net.connect(here + '/socket'), 'connect').then(() => true, () => false)).toBe(true)",
+    "import { once } from 'node:events'\nimport fs from 'node:fs'\nimport net from 'node:net'",
   ),
   ...['', '.unref()'].map((call) =>
     leaveBehind(
