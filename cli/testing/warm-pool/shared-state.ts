@@ -10,6 +10,7 @@ export type SharedState = ReadonlyMap<string, unknown>
 
 /** The modules whose functions tests commonly replace. */
 const BUILT_IN_MODULES = ['child_process', 'crypto', 'dns', 'fs', 'fs/promises', 'http', 'https', 'net', 'os', 'path']
+const STREAM_KEYS = ['isTTY', 'columns', 'rows', 'write']
 /** Vitest sets these anew for each run or file. Reading `localStorage` prints a warning. */
 const IGNORED_KEY = /^(__vitest_|VITEST_WORKER_ID$|console$|localStorage$|sessionStorage$)/
 /** Vitest's own timers, which send the last results and output, take up to 100 ms. */
@@ -63,14 +64,18 @@ export function readSharedState(): SharedState {
     addProperties(`${key}.prototype`, value?.prototype)
   }
   for (const name of BUILT_IN_MODULES) addProperties(`node:${name}`, process.getBuiltinModule(name))
-  addProperties('process.env', process.env)
+  for (const name of ['env', 'argv', 'execArgv', 'versions'] as const) addProperties(`process.${name}`, process[name])
+  // A stream's other properties change as it is used.
+  for (const name of ['stdin', 'stdout', 'stderr'] as const)
+    for (const key of STREAM_KEYS) state.set(`process.${name}.${key}`, Reflect.get(process[name], key))
   state.set('process.cwd()', process.cwd())
   state.set('process.exitCode', process.exitCode)
   for (const event of process.eventNames())
     addProperties(`process.listeners(${String(event)})`, process.listeners(event as 'exit'))
   addProperties('expect', expect)
   addProperties('expect()', chai.Assertion.prototype)
-  addProperties('equality testers', Reflect.get(globalThis, Symbol.for('$$jest-matchers-object')).customEqualityTesters)
+  const { customEqualityTesters } = Reflect.get(globalThis, Symbol.for('$$jest-matchers-object'))
+  state.set('the list of equality testers', customEqualityTesters.length)
   state.set('the list of snapshot serializers', addedSerializerCount)
   return state
 }

@@ -279,6 +279,8 @@ spec: { selector: { app: web }, ports: [{ port: 53, protocol: UDP }] }`,
     "expect.addSnapshotSerializer({ test: (value) => value === 7, print: () => 'seven' })",
     'expect(7).toMatchInlineSnapshot(`seven`)',
   ),
+  leaveBehind('argument', "process.argv.push('--fast')", "expect(process.argv).toContain('--fast')"),
+  leaveBehind('terminal', 'process.stdin.isTTY = true', 'expect(process.stdin.isTTY).toBe(true)'),
   leaveBehind(
     'server',
     `fs.rmSync(here + '/socket', { force: true })
