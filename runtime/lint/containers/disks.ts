@@ -4,7 +4,7 @@
  */
 
 import { SortedMap } from '#actor-model/base/sorted-map'
-import { PROVISIONED_BY_ANNOTATION } from '#api/storage/binding'
+import { hasOwnVolume } from '#api/storage/binding'
 import { findDefaultStorageClass } from '#api/storage/default-class'
 import { isCloudDiskDriver, toCsiDriverName } from '#api/storage/drivers'
 import { cleanPath } from '#base/clean-path'
@@ -12,7 +12,7 @@ import { findDatabaseImage, findDataLocation } from '#machines/container/images/
 import { findImageFacts } from '#machines/container/images/lookup'
 import { getPlaceholderReason } from '#manifests/placeholders'
 import type { ApiObject, core, PersistentVolumeClaim, Pod, StatefulSet, StorageClass } from '#protocol/objects'
-import { getId, getTemplatePod, listContainers } from '#runtime/cluster-state/queries/pod-templates'
+import { getArguments, getId, getTemplatePod, listContainers } from '#runtime/cluster-state/queries/pod-templates'
 import { listWorkloadSettings } from '#runtime/cluster-state/queries/settings'
 import { getUserProfile } from '#runtime/cluster-state/queries/user-profile'
 import { flattenManifestLists } from '#runtime/cluster-state/topology/dump'
@@ -30,15 +30,17 @@ interface NewDisk {
 }
 
 /** Returns the class that makes an empty cloud disk for the claim, if any does. */
-function findDiskClass(view: ManifestView, spec: core.PersistentVolumeClaimSpec): StorageClass | undefined {
+function findDiskClass(
+  view: ManifestView,
+  spec: core.PersistentVolumeClaimSpec,
+  claim: PersistentVolumeClaim | undefined,
+): StorageClass | undefined {
   const { storageClassName, volumeName, selector, dataSource, dataSourceRef } = spec
   if (selector ?? dataSource ?? dataSourceRef) return undefined
   if (volumeName) {
-    const isProvisioned = view.reader.find('persistentvolumes', volumeName)?.metadata.annotations?.[
-      PROVISIONED_BY_ANNOTATION
-    ]
-    // A volume that was exported from a real cluster has that annotation too.
-    const given = [...view.objects, ...flattenManifestLists(view.options.objects ?? [])]
+    const isProvisioned = claim !== undefined && hasOwnVolume(claim)
+    // The claims in a dump of a real cluster keep their UIDs.
+    const given = flattenManifestLists(view.options.objects ?? [])
     if (!isProvisioned || given.some((each) => getId(each) === `PersistentVolume/${volumeName}`)) return undefined
   }
   const all = view.reader.list('storageclasses.storage.k8s.io') as StorageClass[]
@@ -69,8 +71,9 @@ function listNewDisks(view: ManifestView, workload: ApiObject): NewDisk[] {
     const claim = claimName ? view.reader.find('persistentvolumeclaims', claimName, pod.metadata.namespace) : undefined
     // A placeholder stands for a claim of the real cluster, whose disk is not new.
     if (getPlaceholderReason(claim) !== undefined) return []
-    const spec = (claim as PersistentVolumeClaim | undefined)?.spec ?? planned
-    const storageClass = spec && findDiskClass(view, spec)
+    const stored = claim as PersistentVolumeClaim | undefined
+    const spec = stored?.spec ?? planned
+    const storageClass = spec && findDiskClass(view, spec, stored)
     return storageClass ? { workload, pod, volume, claimName, storageClass } : []
   })
 }
@@ -118,13 +121,22 @@ function checkOwner(view: ManifestView, disk: NewDisk): Problem[] {
   ]
 }
 
+/** Whether the container runs nothing but `chown` and `chmod`, which leave every file in place. */
+function onlyChangesAccess(container: core.Container): boolean {
+  const script = getArguments(container)
+    .join(' ')
+    .replace(/^\S*sh -\w*c /, '')
+    .trim()
+  return script.split(/[;&|\n]+/).every((command) => /^\s*(?:\/bin\/)?ch(?:own|mod) [^`(>]*$/.test(command))
+}
+
 function checkLostAndFound(view: ManifestView, disk: NewDisk): Problem[] {
   const { workload, pod, volume, storageClass } = disk
   const [, fsType = 'ext4'] = Object.entries(storageClass.parameters ?? {}).find(([key]) => /fstype$/i.test(key)) ?? []
   const jobs = view.workloads.filter((each) => each.kind === 'Job' && getId(each) !== getId(workload))
   // An init container or a Job may remove the directory, or restore a database.
   const mayBePrepared =
-    listWriters(pod.spec.initContainers ?? [], volume).length > 0 ||
+    listWriters(pod.spec.initContainers ?? [], volume).some((container) => !onlyChangesAccess(container)) ||
     listUsers(jobs.map(getTemplatePod), disk).length > 0
   if (!fsType.toLowerCase().startsWith('ext') || mayBePrepared) return []
   return listWorkloadSettings(view, workload).flatMap(({ container, settings }): Problem | [] => {

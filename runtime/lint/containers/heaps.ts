@@ -1,7 +1,7 @@
 /** Finds the containers whose JVM or Node.js is allowed a heap that exceeds the container's memory limit. */
 
 import { parseQuantityValue } from '#api/meta/quantity'
-import { getId } from '#runtime/cluster-state/queries/pod-templates'
+import { getArguments, getId } from '#runtime/cluster-state/queries/pod-templates'
 import { type ContainerSettings, describeSetting, type Setting } from '#runtime/cluster-state/queries/settings'
 import { defineLintRule, type Problem } from '../rule.ts'
 import { listAllContainers } from '../view.ts'
@@ -25,6 +25,7 @@ const HEAP_FLAG =
   /(?<![^\s"'])(?:(?:-Xm(?<bound>[sx])|-XX:MaxHeapSize=)(?<size>\d+)(?<unit>[kmgtKMGT]?)|--max[-_]old[-_]space[-_]size=(?<mebibytes>\d+))(?![^\s"';])/g
 /** What follows the archive is for the program, and not for the JVM. */
 const PROGRAM_ARGUMENTS = /(?<!\S)-jar\s+[^-\s$"][^;&|\n]*/g
+const JAVA_COMMAND = /(?<![^\s/;&|])java\s[^;&|\n]*/g
 const SHELL_VARIABLE = /\$\{?(\w+)\}?/
 
 interface HeapFlag {
@@ -85,6 +86,17 @@ function findOversizedHeap(each: ContainerSettings): HeapFlag | undefined {
   return deciding.every(({ bytes }) => bytes > limitBytes) ? deciding[0] : undefined
 }
 
+/** A script may start several JVMs, and the flags of one do not override those of another. */
+function listJvms(each: ContainerSettings): ContainerSettings[] {
+  const { settings = [] } = each
+  const script = settings.find(({ kind }) => kind === 'command')?.value.replaceAll('\\\n', ' ')
+  const commands = script?.match(JAVA_COMMAND)?.filter((command) => command.includes('-Xmx')) ?? []
+  return commands.map((value) => ({
+    ...each,
+    settings: settings.map((setting) => (setting.kind === 'command' ? { ...setting, value } : setting)),
+  }))
+}
+
 export const oversizedHeap = defineLintRule({
   id: 'oversized-heap',
   summary:
@@ -92,15 +104,17 @@ export const oversizedHeap = defineLintRule({
   severity: 'warning',
   detect: (view) =>
     listAllContainers(view).flatMap((each): Problem | [] => {
-      const heap = findOversizedHeap(each)
+      const heap = [each, ...listJvms(each)].map(findOversizedHeap).find(Boolean)
       if (heap === undefined) return []
       const { name, resources } = each.container
-      const size = heap.isHidden ? 'the heap size' : heap.flag
+      const isInManifest = getArguments(each.container).join(' ').includes(heap.flag)
+      const limit = resources?.limits?.['memory']
+      const size = heap.isHidden && !isInManifest ? 'the heap size' : heap.flag
       return {
         object: getId(each.workload),
         detail: name,
-        message: `${size} in the ${heap.origin} exceeds the memory limit of container ${name}, which is OOMKilled once it uses that heap`,
-        evidence: [`resources.limits.memory is ${resources?.limits?.['memory']}`],
+        message: `${size} in the ${heap.origin} exceeds the ${limit} memory limit of container ${name}, which is OOMKilled once it uses that heap`,
+        evidence: [`resources.limits.memory is ${limit}`],
       }
     }),
   fix: 'Lower the heap size, or raise resources.limits.memory well above it.',

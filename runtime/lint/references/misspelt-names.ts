@@ -253,7 +253,7 @@ const toProblem = (object: ApiObject, { field, actual, intended, effect, fix, ta
 export const misspeltName = defineLintRule({
   id: 'misspelt-name',
   summary:
-    "A name refers to nothing, although your manifests have something that is evidently meant. This covers a StatefulSet's `serviceName`, an `imagePullSecret`, an optional ConfigMap, Secret or key, a ServiceAccount that its workload does not use, a `topologyKey`, the class, host or Gateway of a route, a claim of another workload, the port of a ServiceMonitor, a `_PORT` variable beside a `_HOST` variable, and a Service that selects another workload than its namesake.",
+    "A name refers to nothing, although your manifests have something that is evidently meant. This covers a StatefulSet's `serviceName`, an `imagePullSecret`, an optional ConfigMap, Secret or key, a ServiceAccount with a role binding that the workload of the same name does not use, a `topologyKey`, the class, host or Gateway of a route, a claim of another workload, the port of a ServiceMonitor, a `_PORT` variable beside a `_HOST` variable, and a Service that selects another workload than its namesake.",
   severity: 'warning',
   warning: 'broken-reference',
   detect: (view) =>

@@ -13,6 +13,9 @@ export const BOUND_BY_CONTROLLER_ANNOTATION = 'pv.kubernetes.io/bound-by-control
 export const PROVISIONED_BY_ANNOTATION = 'pv.kubernetes.io/provisioned-by'
 /** Marks a PersistentVolume from a dump, which has the object but not the files. */
 export const RESTORED_ANNOTATION = 'orrery.dev/restored'
+
+/** Provisioners name a volume after the UID of its claim. A claim that is applied again from an export has a new UID. */
+export const hasOwnVolume = ({ metadata, spec }: Claim): boolean => spec.volumeName === `pvc-${metadata.uid}`
 /** Names the provisioner that should create a volume for the PVC. */
 export const STORAGE_PROVISIONER_ANNOTATION = 'volume.kubernetes.io/storage-provisioner'
 /** Names the node for which the scheduler wants the volume provisioned. */

@@ -14,8 +14,8 @@ parameters: { ${parameters} }`
 const DISKS = storageClass('ebs.csi.aws.com')
 const claim = (spec = '') => core('PersistentVolumeClaim', 'data', `spec: { ${spec} }`)
 const mount = (fields = '') => `volumeMounts: [{ name: data, mountPath: ${DATA}, ${fields} }]`
-const initContainer = (user: number) =>
-  `initContainers: [{ name: prepare, image: busybox, securityContext: { runAsUser: ${user} }, ${mount()} }]`
+const initContainer = (user: number, command = '') =>
+  `initContainers: [{ name: prepare, image: busybox, command: [${command}], securityContext: { runAsUser: ${user} }, ${mount()} }]`
 const app = (pod: string, mountFields = '', name = 'notes') =>
   deployment(name, `image: shop/notes:1, ${mount(mountFields)}`, `${VOLUMES}, ${pod}`)
 const postgres = (container = mount(), pod = '', image = 'postgres:17') =>
@@ -54,6 +54,13 @@ test.each<[string, string[], string[]]>([
   ['PGDATA below the mount', [postgres(`${mount()}, env: [{ name: PGDATA, value: ${DATA}/pgdata }]`)], []],
   ['PostgreSQL in a subPath', [postgres(mount('subPath: pgdata'))], []],
   ['PostgreSQL with an init container', [postgres(mount(), initContainer(0))], []],
+  ['PostgreSQL after chown', [postgres(mount(), initContainer(0, 'chown, -R, "999", /d'))], ['data lost+found']],
+  [
+    'PostgreSQL after a script that only changes owners and modes',
+    [postgres(mount(), initContainer(0, 'sh, -ec, "chown -R 999 /d && chmod 700 /d\\n"'))],
+    ['data lost+found'],
+  ],
+  ['PostgreSQL after chown and rm', [postgres(mount(), initContainer(0, 'sh, -c, "chown 999 /d; rm -r /d/*"'))], []],
   ['PostgreSQL with its own command', [postgres(`${mount()}, command: [sh, /start.sh]`)], []],
   ['PostgreSQL on XFS', [postgres(), storageClass('ebs.csi.aws.com', 'csi.storage.k8s.io/fstype: xfs')], []],
   ['another image at that path', [postgres(mount(), '', 'shop/postgres-tools:17')], []],

@@ -282,3 +282,33 @@ spec:
   const { findings } = checkManifests(manifests, { cluster, experiments: ['deploy'], verify: false, lookAhead: 0 })
   expect(findings).toMatchObject([{ cause: 'unwritable-disk', severity: 'warning' }])
 })
+
+test('a test does not take an exported volume or a restored snapshot for a new disk', () => {
+  const size = 'accessModes: [ReadWriteOnce], storageClassName: disk'
+  const claim = (name: string, spec: string) =>
+    `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: ${name}}, spec: {${size}, resources: {requests: {storage: 1Gi}}, ${spec}}}`
+  const manifests = `
+{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: disk}, provisioner: ebs.csi.aws.com}
+---
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: pvc-1, annotations: {pv.kubernetes.io/provisioned-by: ebs.csi.aws.com}}
+spec: {${size}, capacity: {storage: 1Gi}, csi: {driver: ebs.csi.aws.com, volumeHandle: vol-1}}
+---
+${claim('a', 'volumeName: pvc-1')}
+---
+${claim('b', 'dataSource: {apiGroup: snapshot.storage.k8s.io, kind: VolumeSnapshot, name: old}')}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: a}
+spec:
+  securityContext: {runAsUser: 7}
+  volumes: [{name: a, persistentVolumeClaim: {claimName: a}}, {name: b, persistentVolumeClaim: {claimName: b}}]
+  containers: [{name: a, image: shop/notes:1, volumeMounts: [{name: a, mountPath: /a}, {name: b, mountPath: /b}]}]`
+  const starts = scenario('starts', { nodes: 1, zones: 1, cloud: 'aws' }, ({ cluster, waitForReady }) => {
+    cluster.apply(manifests)
+    waitForReady()
+  })
+  expect(runScenario(starts, { lookAhead: 0 })).toMatchObject({ status: 'passed', warnings: [] })
+})
