@@ -1,7 +1,13 @@
 /** The ports of a container, and how its program answers a connection to one of them. */
 
 import { type Effect, getMonotonicTime, type HostClock } from '#actor-model/contract'
-import { listPortGaps, listResponseGaps, noteAssumedPort, recordContainerSimulationGap } from './assumptions.ts'
+import {
+  describePortAssumption,
+  listPortGaps,
+  listResponseGaps,
+  noteAssumedPort,
+  recordContainerSimulationGap,
+} from './assumptions.ts'
 import { getContainerHealth, getServedHttpStatus } from './behaviour.ts'
 import {
   applyShellResult,
@@ -16,6 +22,7 @@ import { isNonHttpPort } from './images/databases.ts'
 import { appendToAccessLog, appendToLog } from './log.ts'
 import { listKnownPorts } from './network/container-ports.ts'
 import { FAULT_BODY } from './responses.ts'
+import { noteLocalPort } from './server-start.ts'
 import { connectToShellPort } from './shell/shell.ts'
 import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
 import type { LoggedRequest } from './web/access-log.ts'
@@ -68,12 +75,28 @@ export function handleConnection(
   request: LoggedRequest | undefined,
   clock: HostClock,
 ): ConnectionResult {
-  if (!isLoopback && isLocalPort(context, port)) return [{}, 'refused', []]
+  if (!isLoopback && isLocalPort(context, port)) return [{}, 'refused', noteLocalPort(context.config, port)]
+  // Nothing has to declare a port that a health check such as `nc -z localhost 33060` uses within the pod.
+  const mayBeOpen = isLoopback && request === undefined && context.program.mayHaveOtherPorts
+  if (mayBeOpen && listPortGaps(context, port).length > 0) return connectToAssumedPort(context, port, clock)
   const [change, outcome, effects] = connectToProgram(context, port, request, clock)
   if (typeof outcome === 'string') return [change, outcome, effects]
   const response = request?.method === 'HEAD' ? { ...outcome, body: '' } : outcome
   const notes = recordContainerSimulationGap(context.config, listResponseGaps(request, response))
   return [change, response, [...effects, ...notes]]
+}
+
+function connectToAssumedPort(context: ContainerContext, port: number, clock: HostClock): ConnectionResult {
+  const { program, config } = context
+  const behaviour = { ...program.behaviour, serves: [{ port }] }
+  const [change, outcome, effects] = connectToProgram(
+    { ...context, program: { ...program, behaviour } },
+    port,
+    undefined,
+    clock,
+  )
+  const gap = { feature: 'undeclared-port', detail: describePortAssumption(port, 'open') } as const
+  return [change, outcome, [...effects, ...recordContainerSimulationGap(config, [gap])]]
 }
 
 /** Answers a call whose connection a Node.js program has accepted, which may have changed the program's state. */

@@ -14,6 +14,8 @@ export interface StartedServer {
   readonly exclusivePort?: number
   /** The ports that accept connections only from within the pod. */
   readonly localPorts?: readonly number[]
+  /** Set if a stock server may listen on more ports than `behaviour` lists. */
+  readonly mayHaveOtherPorts?: true
   /** Why the server exits at its start. If that is doubtful, the server runs, and the container reports an assumption. */
   readonly startFailure?: StartFailure
 }
@@ -56,12 +58,18 @@ export function startServer(
     return { behaviour: { ...behaviour, logs, exits }, startFailure }
   }
   if (user.describesPorts) return { behaviour }
+  if (found.mayHaveAnyPort) {
+    const { serves: _, ...withoutPorts } = behaviour
+    return { behaviour: withoutPorts }
+  }
   const webServer = findStockServer(launch)
-  const start = webServer === undefined ? found : { ports: [webServer.port] }
+  const start: ServerStart = webServer === undefined ? found : { ports: [webServer.port] }
   const usual = (behaviour.serves ?? []).map(({ port }) => port)
   const serves = [...new Set(listServedPorts(start, usual, launch.config))].map((port) => ({ port }))
+  const mayHaveOtherPorts = usual.length > 0 && (start.ports === undefined || start.mayHaveOtherPorts)
   return {
     behaviour: start.ports === undefined ? behaviour : { ...behaviour, serves },
+    ...(mayHaveOtherPorts && { mayHaveOtherPorts }),
     ...(startFailure && { startFailure }),
     ...(found.localPorts?.length && { localPorts: found.localPorts }),
     ...(webServer && { webServer: { ...webServer, isClusterPartial: behaviour.assumesPartialCluster } }),
@@ -79,6 +87,19 @@ export interface StartFailureNote extends Pick<StartFailure, 'cause' | 'fix'> {
   /** The workload, as `Kind/namespace/name`. */
   readonly object: string
   readonly container: string
+}
+
+/** The topic of the notes on the connections that a server has refused because it listens only within its pod. */
+export const LOCAL_PORT_TOPIC = 'local-port'
+
+export interface LocalPortNote extends Pick<StartFailureNote, 'object' | 'container'> {
+  readonly port: number
+}
+
+export function noteLocalPort({ origin, metadata }: ContainerConfig, port: number): RecordDiagnosticNoteEffect[] {
+  if (origin === undefined) return []
+  const value: LocalPortNote = { object: origin.object, container: metadata.name, port }
+  return [{ do: 'note', topic: LOCAL_PORT_TOPIC, key: Object.values(value).join(' '), value }]
 }
 
 export function noteStartFailure(

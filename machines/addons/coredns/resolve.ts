@@ -14,6 +14,7 @@ import {
   toEndpointTarget,
 } from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
+import { CLUSTER_DNS_IP } from '#protocol/packet'
 
 export interface DnsZone {
   /** The cluster domain, for example `cluster.local`. */
@@ -79,7 +80,11 @@ function lookUpRecords(zone: DnsZone, name: string): readonly DnsRecord[] | unde
   if (kind === 'pod' && labels.length === 3) return lookUpPodRecord(name, labels[0] as string)
   if (kind !== 'svc' || labels.length < 3) return undefined
   const [serviceName, namespace] = labels.slice(-3, -1) as [string, string]
-  const service = zone.services.get(`${namespace}/${serviceName}`)
+  const key = `${namespace}/${serviceName}`
+  const service = zone.services.get(key)
+  // Without system pods, the name server has its usual address but no Service.
+  const isOwnName = key === 'kube-system/kube-dns' && labels.length === 3 && !zone.deletedServices.includes(key)
+  if (service === undefined && isOwnName) return [createRecord(name, 'A', CLUSTER_DNS_IP)]
   return service === undefined ? undefined : lookUpServiceRecords(zone, service, name, labels.slice(0, -3))
 }
 

@@ -108,7 +108,10 @@ function startRedis(launch: ImageLaunch): ServerStart {
   const [first] = launch.argv.filter((word, i) => i > 0 || word.startsWith('-'))
   const hasConfigFile = first !== undefined && !first.startsWith('--')
   const hasOtherOptions = /--(?:tls-port|cluster-enabled|sentinel|include)\b/.test(launch.argv.join(' '))
-  return listenOn(findLastOption(launch, /--port\s+/), 6_379, hasConfigFile || hasOtherOptions)
+  const usualPort = /(?:--|redis-)sentinel(?!\S)/.test(launch.argv.join(' ')) ? 26_379 : 6_379
+  const start = listenOn(findLastOption(launch, /--port\s+/), usualPort, hasConfigFile || hasOtherOptions)
+  const tlsPort = Number(findLastOption(launch, /--tls-port\s+/))
+  return tlsPort > 0 ? { ...start, ports: [...(start.ports ?? []), tlsPort] } : start
 }
 
 /** The tag `8` follows the latest release of version 8. A tag without a version is assumed to have the volume. */

@@ -1,5 +1,11 @@
 /** Reads from the mounted configuration of nginx where it listens, or why it exits, if that leaves no doubt. */
-import { type ContainerFileSystem, findMountForPath, getFileEntry, listDirectory } from '../files.ts'
+import {
+  type ContainerFileSystem,
+  findMountForPath,
+  getFileEntry,
+  listDirectory,
+  UNKNOWN_CONTENT_KEY,
+} from '../files.ts'
 import type { ServerStart, StartFailure } from './types.ts'
 
 const MAIN_FILE = '/etc/nginx/nginx.conf'
@@ -153,7 +159,8 @@ export function readNginxConfiguration(files: ContainerFileSystem, defaultPort: 
     findMountForPath(files, MAIN_FILE) === undefined
       ? createImageFile(MAIN_FILE, 'events {} http { include conf.d/*.conf; }')
       : readConfigFile(files, MAIN_FILE)
-  if (main === undefined) return {}
+  const isGenerated = (path: string) => findMountForPath(files, path)?.files.has(UNKNOWN_CONTENT_KEY)
+  if (main === undefined) return isGenerated(MAIN_FILE) ? { mayHaveAnyPort: true } : {}
   const include = main.directives.find(includesSites)
   const sites = include === undefined ? [] : readSites(files, defaultPort)
   const knownSites = sites.filter((site) => site !== undefined)
@@ -163,6 +170,7 @@ export function readNginxConfiguration(files: ContainerFileSystem, defaultPort: 
     knownSites.map((site) => findMisplacedDirective(site, siteContext)).find(Boolean) ??
     findMissingEvents(main)
   if (failure !== undefined) return { failure }
+  if (include !== undefined && isGenerated(SITE_FOLDER)) return { mayHaveAnyPort: true }
   // The entry point renders templates into further sites. It cannot replace the kubelet's files, which are read-only.
   if (knownSites.length < sites.length || getFileEntry(files, '/etc/nginx/templates') !== undefined) return {}
   return describeListeners([main, ...knownSites].flatMap(({ directives }) => directives))

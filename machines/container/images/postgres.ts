@@ -117,7 +117,20 @@ const formatOldDatabaseError = (places: string): string =>
   `       Counter to that, there appears to be PostgreSQL data in:\n         ${places}\n`
 
 function checkOldPaths(launch: ImageLaunch, data: DataDirectory): StartFailure | undefined {
-  const [major = 0] = launch.version
+  const [major] = launch.version
+  const mountsOldDirectory = launch.files.mounts.some(
+    ({ path, isImageVolume }) => path === OLD_DIRECTORY && !isImageVolume,
+  )
+  const unusedVolume = {
+    log: formatOldDatabaseError(`${OLD_DIRECTORY} (unused mount/volume)`),
+    fix: `Mount the volume at ${HOME}, or set PGDATA to ${OLD_DIRECTORY}/pgdata.`,
+  }
+  if (major === undefined) {
+    const cause = `PostgreSQL ${MOVE_VERSION} and later refuse a volume at ${OLD_DIRECTORY}`
+    return mountsOldDirectory && !readVariable(launch, 'PGDATA')
+      ? { ...unusedVolume, cause, isDoubtful: true }
+      : undefined
+  }
   if (major < MOVE_VERSION || data.path !== `${HOME}/${major}/docker`) return undefined
   const old = listOldDatabases(launch)
   const paths = old.map(({ path }) => path).join(' ')
@@ -128,11 +141,10 @@ function checkOldPaths(launch: ImageLaunch, data: DataDirectory): StartFailure |
       fix: `Keep the major version that wrote the data, or mount the volume at ${HOME} and migrate the data to ${data.path} with pg_upgrade.`,
       isDoubtful: old.every(({ mayDiffer }) => mayDiffer),
     }
-  if (!launch.files.mounts.some(({ path }) => path === OLD_DIRECTORY)) return undefined
+  if (!mountsOldDirectory) return undefined
   return {
-    log: formatOldDatabaseError(`${OLD_DIRECTORY} (unused mount/volume)`),
+    ...unusedVolume,
     cause: `PostgreSQL ${major} refuses a volume at ${OLD_DIRECTORY}, because its data is now in ${data.path}`,
-    fix: `Mount the volume at ${HOME}, or set PGDATA to ${OLD_DIRECTORY}/pgdata.`,
     isDoubtful: data.mayDiffer,
   }
 }

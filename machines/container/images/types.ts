@@ -73,6 +73,8 @@ export interface ServerStart {
   readonly localPorts?: readonly number[]
   /** Set if `ports` may be incomplete, so that the usual ports and the `containerPort`s stay open too. */
   readonly mayHaveOtherPorts?: boolean
+  /** Set if an unknown program has written the configuration. Every port is then open, as in an unknown image. */
+  readonly mayHaveAnyPort?: true
   readonly failure?: StartFailure | undefined
 }
 

@@ -34,6 +34,7 @@ export const isLoopback = (ip: string): boolean => ip.startsWith('127.') || ip =
 
 /** Returns the address of a host that needs no DNS query. */
 export function resolveLocally(host: string, { hosts, servers }: ResolverConfig): string | undefined {
+  if (host === '::1') return '[::1]'
   if (servers.length === 0 || host === '[::1]' || (/^\d/.test(host) && parseIpv4(host) !== undefined)) return host
   return hosts.find((entry) => entry.includes(host, 1) && !entry[0].includes(':'))?.[0]
 }

@@ -268,6 +268,11 @@ function adviseOnServiceLink({ cluster, workload, lastLog }: StuckWorkload): str
   return link && `Set enableServiceLinks: false. The kubelet sets ${link.key} to the address of ${getId(link.service)}.`
 }
 
+const adviseOnPermission = ({ lastLog }: StuckWorkload): string | undefined =>
+  lastLog?.line.includes('Permission denied')
+    ? "If the container writes to that path, mount a volume such as an emptyDir there, or write to /tmp. Otherwise, correct the file's mode or the container's user."
+    : undefined
+
 export const containerCrash = defineRule({
   id: 'crash',
   summary: 'A container exits with an error, or keeps exiting.',
@@ -278,11 +283,14 @@ export const containerCrash = defineRule({
     findStuckWorkloads(observation, hasCrashed).map(({ harm }) => ({
       harm,
       evidence: listCrashEvidence(harm.stuck),
-      fix: harm.stuck.startFailure?.fix ?? adviseOnServiceLink(harm.stuck),
+      fix: harm.stuck.startFailure?.fix ?? adviseOnServiceLink(harm.stuck) ?? adviseOnPermission(harm.stuck),
     })),
   fix: 'Correct the command. If the real container does not exit, describe its behaviour in the images option.',
-  patches: ({ harm, fix }) =>
-    fix && !harm.stuck.startFailure && isPatchable(harm.stuck) && supportsRollouts(harm.stuck.workload)
+  patches: ({ harm }) =>
+    adviseOnServiceLink(harm.stuck) &&
+    !harm.stuck.startFailure &&
+    isPatchable(harm.stuck) &&
+    supportsRollouts(harm.stuck.workload)
       ? [patchPodSpec({ enableServiceLinks: false })]
       : [],
 })

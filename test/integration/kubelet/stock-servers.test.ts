@@ -99,9 +99,28 @@ describe('PostgreSQL', () => {
     ['version 18 at the new path', postgres('18', HOME), READY],
     ['version 18 with PGDATA', postgres('18', OLD_PATH, { ...PASSWORD, PGDATA: `${OLD_PATH}/pgdata` }), READY],
     ['version 18 with unknown variables', postgres('18', OLD_PATH, PASSWORD, FROM_PLACEHOLDER), ASSUMED_START],
-    ['no version at the old path', postgres('latest', OLD_PATH), READY],
+    ['no version at the old path', postgres('latest', OLD_PATH), ASSUMED_START],
+    ['no version at the new path', postgres('latest', HOME), READY],
   ])('starts or exits with %s', (_, pod, outcome) => {
     expect(describeOutcome(start(base.fork(), pod))).toMatch(outcome)
+  })
+
+  const EXPORTED_VOLUME = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: 'pvc-1', annotations: { 'pv.kubernetes.io/provisioned-by': 'rancher.io/local-path' } },
+    spec: { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/srv' } },
+  }
+
+  test.each<[string, core.PersistentVolumeClaimSpec]>([
+    ['a snapshot', { dataSource: { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'old' } }],
+    ['a clone', { dataSourceRef: { kind: 'PersistentVolumeClaim', name: 'data' } }],
+    ['an exported volume', { volumeName: 'pvc-1', storageClassName: '' }],
+  ])('needs no password on %s', (_, spec) => {
+    const cluster = base.fork()
+    cluster.apply([EXPORTED_VOLUME, { ...CLAIM, metadata: { name: 'copy' }, spec: { ...CLAIM.spec, ...spec } }])
+    start(cluster, { ...bare, ...withVolume({ persistentVolumeClaim: { claimName: 'copy' } }) })
+    expect(describeOutcome(cluster)).toMatch(ASSUMED_PASSWORD)
   })
 
   const readinessProbe = { exec: { command: ['sh', '-c', 'pg_isready -U postgres'] } }
@@ -162,8 +181,15 @@ const check = (manifests: Parameters<typeof checkManifests>[0]) =>
     cluster: { nodes: 1, zones: 1 },
   }).findings
 
+test('the check suggests a volume or /tmp to a user who may not write', () => {
+  const container = { image: 'busybox', command: ['sh', '-c', 'echo > /etc/a'], securityContext: { runAsUser: 7 } }
+  expect(check([web({ replicas: 1 }, {}, container)])).toContainEqual(
+    expect.objectContaining({ cause: 'crash', fix: expect.stringContaining('/tmp') }),
+  )
+})
+
 describe('the open ports', () => {
-  const PORTS = [3_306, 3_307, 5_432, 5_433, 6_379, 6_380, 9_000]
+  const PORTS = [3_306, 3_307, 5_432, 5_433, 6_379, 6_380, 9_000, 26_379]
   function listOpenPorts(container: Container): number[] {
     const cluster = start(base.fork(), { container: { ports: [{ containerPort: 9_000 }], ...container } })
     return PORTS.filter((port) => cluster.request(`tcp://${cluster.pod('db').ip}:${port}`).failure === undefined)
@@ -182,9 +208,25 @@ describe('the open ports', () => {
       { image: 'redis', command: ['sh', '-c', 'exec redis-server --port 6380'] },
       [6_379, 6_380, 9_000],
     ],
+    ['Redis with TLS', { image: 'redis', args: ['--port', '0', '--tls-port', '6380'] }, [6_379, 6_380, 9_000]],
+    ['a sentinel', { image: 'redis', args: ['/etc/sentinel.conf', '--sentinel'] }, [6_379, 9_000, 26_379]],
     ['PostgreSQL with unknown variables', { image: 'postgres:17', ...FROM_PLACEHOLDER }, [5_432, 9_000]],
   ])('of %s', (_, container, ports) => {
     expect(listOpenPorts(container)).toEqual(ports)
+  })
+
+  test.each([
+    ['mongo:8', 'localhost/27018', 0, ['port 27018 is assumed to be open']],
+    ['mysql:8.4', '127.0.0.1/33060', 0, ['port 33060 is assumed to be open']],
+    ['redis:7', 'localhost/6380', 1, ['port 6380 is assumed to be closed']],
+    ['redis:7', '::1/6379', 0, []],
+    ['redis:7', 'kube-dns.kube-system/53', 0, []],
+  ])('in %s, a connection to %s exits with %i', (image, address, exitCode, details) => {
+    const cluster = start(base.fork(), { container: { image } })
+    cluster.run('10s')
+    expect(cluster.exec('db', ['bash', '-c', `< /dev/tcp/${address}`]).exitCode).toBe(exitCode)
+    const assumed = cluster.assumptions.filter(({ feature }) => feature === 'undeclared-port')
+    expect(assumed.map(({ detail }) => detail)).toEqual(details)
   })
 })
 
@@ -200,6 +242,22 @@ describe('nginx', () => {
     const { failure } = cluster.request(`http://${cluster.pod('db').ip}:81`)
     expect(failure?.reason).toContain('only at a loopback or IPv6 address')
     expect(cluster.exec('db', 'curl -s -o /dev/null -w %{http_code} http://127.0.0.1:81').stdout).toBe('200')
+  })
+
+  test('on a loopback address is named by a failed wait', () => {
+    const probed = { ...container, readinessProbe: { tcpSocket: { port: 81 } } }
+    const failing = scenario('starts', { nodes: 1 }, ({ cluster, waitForReady }) => {
+      cluster.apply([toSite('server { listen 127.0.0.1:81; }'), web({ replicas: 1 }, { volumes }, probed)])
+      waitForReady({ within: '20s' })
+    })
+    expect(formatDiagnostics(runScenario(failing)).replace(/\s+/g, ' ')).toContain('only at a loopback or IPv6 address')
+  })
+
+  test('may listen on any port if an unknown program writes its sites', () => {
+    const volumeMounts = [{ name: 'data', mountPath: '/etc/nginx/conf.d' }]
+    const probed = { ...container, volumeMounts, readinessProbe: { tcpSocket: { port: 8_080 } } }
+    const spec = { ...withInit('render').spec, ...withVolume({ emptyDir: {} }).spec }
+    expect(describeOutcome(start(base.fork(), { container: probed, spec }))).toBe('ready')
   })
 
   test('starts with any site if its entry point may render the main file', () => {

@@ -2,7 +2,7 @@
 
 import { matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { getUniqueVolumeName, parseUniqueVolumeName } from '#api/storage/attachment'
-import { PROVISIONED_BY_ANNOTATION, RESTORED_ANNOTATION } from '#api/storage/binding'
+import { hasOwnVolume, PROVISIONED_BY_ANNOTATION, RESTORED_ANNOTATION } from '#api/storage/binding'
 import { isCloudDiskDriver } from '#api/storage/drivers'
 import { checkEphemeralClaimOwner, PVC_PROTECTION_FINALIZER } from '#api/storage/pod-claims'
 import { listUsedVolumes } from '#api/storage/used-volumes'
@@ -54,6 +54,7 @@ export function getVolumeSource(
   node: string,
   volume: core.Volume,
   persistentVolume: PersistentVolume | undefined,
+  claim: PersistentVolumeClaim | undefined,
   fsGroupPolicy?: string,
 ): VolumeSource {
   const {
@@ -75,7 +76,9 @@ export function getVolumeSource(
   const capacity = persistentVolume?.spec?.capacity?.['storage']
   const annotations = persistentVolume?.metadata.annotations ?? {}
   const isNew = (PROVISIONED_BY_ANNOTATION in annotations && !(RESTORED_ANNOTATION in annotations)) || undefined
-  const isPlaceholder = persistentVolume?.spec?.storageClassName === PLACEHOLDER_CLASS
+  // The API server copies `dataSource` to `dataSourceRef`.
+  const isCopy = isNew && claim !== undefined && (claim.spec.dataSourceRef !== undefined || !hasOwnVolume(claim))
+  const isPlaceholder = isCopy || persistentVolume?.spec?.storageClassName === PLACEHOLDER_CLASS
   const common = { readOnly, capacity, isNew, gid: parseGid(annotations), ...(isPlaceholder && { isPlaceholder }) }
   if (hostPath !== undefined) return { ...toHostPathSource(hostPath, suffix), ...common }
   if (local !== undefined) return { ...toHostPathSource(local, suffix), ...common, supportsFsGroup: true }

@@ -93,7 +93,7 @@ export interface VolumeSource {
   readonly readOnly?: boolean
   /** Set if the volume was provisioned during the simulation. Any other may hold unknown files. */
   readonly isNew?: true | undefined
-  /** Set if the volume stands in for that of a claim which the manifests do not define. */
+  /** Set if the volume stands in for one with data: of a claim that the manifests lack, a snapshot, a clone or an export. */
   readonly isPlaceholder?: true
   /** The `type` of a hostPath, such as `FileOrCreate`. */
   readonly hostPathType?: string

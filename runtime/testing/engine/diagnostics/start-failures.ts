@@ -1,6 +1,11 @@
-/** Names, in a failure, the stock servers that have exited at their start, with the cause and its cure. */
+/** Names, in a failure, the stock servers that have exited at their start or listen only within their pod, with the cause and its cure. */
 
-import { START_FAILURE_TOPIC, type StartFailureNote } from '#machines/container/server-start'
+import {
+  LOCAL_PORT_TOPIC,
+  type LocalPortNote,
+  START_FAILURE_TOPIC,
+  type StartFailureNote,
+} from '#machines/container/server-start'
 import type { Cluster } from '#runtime/cluster/cluster'
 
 export function describeStartFailures({ system }: Cluster): string[] {
@@ -8,5 +13,9 @@ export function describeStartFailures({ system }: Cluster): string[] {
   const lines = notes.map(
     ({ object, container, cause, fix }) => `Container ${container} of ${object} exited at its start: ${cause}. ${fix}`,
   )
+  for (const { object, container, port } of (system.notes.get(LOCAL_PORT_TOPIC)?.values() ?? []) as LocalPortNote[])
+    lines.push(
+      `Container ${container} of ${object} refused a connection, because it listens on port ${port} only at a loopback or IPv6 address. Listen on all addresses, as with "listen ${port};".`,
+    )
   return [...new Set(lines)]
 }
