@@ -165,9 +165,9 @@ test.each([
 })
 
 test.each([
-  [65_534, 'busybox', 'mkdir /home/a', 0],
-  [65_534, 'alpine', 'mkdir /home/a', 1],
-  [1_234, 'busybox', 'mkdir /home/a', 1],
+  [65_534, 'busybox', 'cd /home; mkdir a', 0],
+  [65_534, 'alpine', 'cd /home; mkdir a', 1],
+  [1_234, 'busybox', 'cd /home; mkdir a', 1],
   [1_234, 'busybox', 'touch /data/b /dev/a /var/tmp/a /message', 0],
   [1_234, 'alpine', 'mkdir -p /usr/local/bin && rm -f /etc/app.conf', 0],
   [1_234, 'alpine', 'mkdir -p /var/cache/app', 1],
