@@ -13,6 +13,7 @@ import { parseObjectOrNodeName } from '#runtime/cluster-state/names/node-name'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import { hasTrueCondition } from '#runtime/cluster-state/queries/views'
 import { WORKLOAD_RESOURCES } from '#runtime/cluster-state/queries/workloads'
+import { describeStartFailures } from '#runtime/testing/engine/diagnostics/start-failures'
 import { RunEndedError } from '#runtime/testing/engine/errors'
 import { findLateFailures } from '#runtime/testing/engine/look-ahead/late-failures'
 import { canLookAhead } from '#runtime/testing/engine/look-ahead/look-ahead'
@@ -83,6 +84,7 @@ export function runReadinessTest(
     const outcome = isStale ? 'inconclusive' : 'failed'
     if (message !== undefined) {
       details.unshift(...run.describeMissingObjects())
+      details.push(...describeStartFailures(cluster))
       run.diagnostics.report(outcome, { kind: 'wait', property, object, message, details })
     }
     // The look-ahead has either run such a CronJob, or has reported it as an assumption.
