@@ -190,8 +190,13 @@ test('the check suggests a volume or /tmp to a user who may not write', () => {
 
 describe('the open ports', () => {
   const PORTS = [3_306, 3_307, 5_432, 5_433, 6_379, 6_380, 9_000, 26_379]
-  function listOpenPorts(container: Container): number[] {
-    const cluster = start(base.fork(), { container: { ports: [{ containerPort: 9_000 }], ...container } })
+  function listOpenPorts(container: Container, files: Variables = {}): number[] {
+    const cluster = base.fork()
+    cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'files' }, data: files })
+    start(cluster, {
+      container: { ports: [{ containerPort: 9_000 }], ...container },
+      ...withVolume({ configMap: { name: 'files' } }),
+    })
     return PORTS.filter((port) => cluster.request(`tcp://${cluster.pod('db').ip}:${port}`).failure === undefined)
   }
 
@@ -213,6 +218,16 @@ describe('the open ports', () => {
     ['PostgreSQL with unknown variables', { image: 'postgres:17', ...FROM_PLACEHOLDER }, [5_432, 9_000]],
   ])('of %s', (_, container, ports) => {
     expect(listOpenPorts(container)).toEqual(ports)
+  })
+
+  test.each([
+    ['mariadb:11', [], '/etc/mysql/conf.d', '[mysqld]\r\nport=3307\r\n', [3_306, 3_307, 9_000]],
+    ['postgres:17', ['-c', 'config_file=/etc/db/a.conf'], '/etc/db', "port = '5433'", [5_432, 5_433, 9_000]],
+    ['redis', ['/etc/db/a.conf'], '/etc/db', '# port 26379\ntls-port 6380', [6_379, 6_380, 9_000]],
+    ['redis', [], '/etc/db', 'port 6380', [6_379]],
+  ])('of %s with %j, and a file in %s that has %j', (image, args, mountPath, text, ports) => {
+    const container = { image, args, env: toEnv(PASSWORD), volumeMounts: [{ name: 'data', mountPath }] }
+    expect(listOpenPorts(container, { 'a.conf': text })).toEqual(ports)
   })
 
   test.each([
