@@ -1,6 +1,7 @@
 /** Recognizes the cloud that manifests are written for, by the annotations, classes and node labels that they name. */
 
 import type { Gateway } from '#machines/addons/ingress/gateways/gateway-api'
+import { getClassName } from '#machines/addons/ingress/ingresses/ingress-route'
 import type { Ingress } from '#machines/addons/ingress/ingresses/routing'
 import type { CloudProviderName } from '#machines/cloud/provider/providers'
 import type { ApiObject, PersistentVolumeClaim, StatefulSet, storage } from '#protocol/objects'
@@ -65,9 +66,7 @@ function listClassNames(object: ApiObject): string[] {
         toList(spec?.storageClassName),
       )
     case 'Ingress':
-      return toList(
-        (object as Ingress).spec?.ingressClassName ?? object.metadata.annotations?.['kubernetes.io/ingress.class'],
-      )
+      return toList(getClassName(object as Ingress))
     case 'Gateway':
       return toList((object as Gateway).spec?.gatewayClassName)
     default:

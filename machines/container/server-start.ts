@@ -30,12 +30,21 @@ function findServerStart(launch: ServerLaunch): ServerStart {
   return { ...start, mayHaveOtherPorts: true, failure: undefined }
 }
 
+const PORT_LINE = /^[ \t]*(?:\w+[-_])?port[ \t=]+["']?([1-9]\d{0,4})\b/gim
+
+/** Lists the ports that the files of ConfigMaps and Secrets set, as in `port = 3307`. The server may not read them. */
+const listPortsInFiles = ({ files }: ServerLaunch): number[] =>
+  files.mounts
+    .flatMap((mount) => (mount.ownerGroup === undefined ? [] : mount.files.values()))
+    .flatMap(({ content }) => [...content.matchAll(PORT_LINE)].map(([, port]) => Number(port)))
+
 function listServedPorts(
   { ports = [], mayHaveOtherPorts }: ServerStart,
   usual: readonly number[],
-  config: ContainerConfig,
+  launch: ServerLaunch,
 ) {
-  if (mayHaveOtherPorts) return [...usual, ...ports]
+  if (mayHaveOtherPorts) return [...usual, ...ports, ...listPortsInFiles(launch)]
+  const { config } = launch
   // A `containerPort` opens nothing, but another process in the pod may listen on it.
   return config.origin?.hasCompanion ? [...ports, ...config.ports.map(({ containerPort }) => containerPort)] : ports
 }
@@ -65,7 +74,7 @@ export function startServer(
   const webServer = findStockServer(launch)
   const start: ServerStart = webServer === undefined ? found : { ports: [webServer.port] }
   const usual = (behaviour.serves ?? []).map(({ port }) => port)
-  const serves = [...new Set(listServedPorts(start, usual, launch.config))].map((port) => ({ port }))
+  const serves = [...new Set(listServedPorts(start, usual, launch))].map((port) => ({ port }))
   const mayHaveOtherPorts = usual.length > 0 && (start.ports === undefined || start.mayHaveOtherPorts)
   return {
     behaviour: start.ports === undefined ? behaviour : { ...behaviour, serves },

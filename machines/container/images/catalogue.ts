@@ -100,12 +100,7 @@ const MYSQL_PASSWORDS = [['MYSQL_ROOT_PASSWORD'], ['MYSQL_PASSWORD']]
 function startMariaDb(launch: ImageLaunch): ServerStart {
   const setting = findLastOption(launch, /--port[= ]|-P\s*/) ?? readVariable(launch, 'MYSQL_TCP_PORT')
   const hasOtherOptions = /--defaults-|wsrep|\w[-_]port\b/.test(launch.argv.join(' '))
-  return listenOn(
-    launch,
-    setting,
-    3_306,
-    hasOtherOptions || mountsAny(launch, ['/etc/mysql', '/etc/my.cnf', '/etc/my.cnf.d']),
-  )
+  return listenOn(setting, 3_306, hasOtherOptions || mountsAny(launch, ['/etc/mysql', '/etc/my.cnf', '/etc/my.cnf.d']))
 }
 
 /** A configuration file, TLS, a cluster and a sentinel open further ports. */
@@ -113,8 +108,8 @@ function startRedis(launch: ImageLaunch): ServerStart {
   const [first] = launch.argv.filter((word, i) => i > 0 || /^-|\.conf$/.test(word))
   const hasConfigFile = first !== undefined && !first.startsWith('--')
   const hasOtherOptions = /--(?:tls-port|cluster-enabled|sentinel|include)\b/.test(launch.argv.join(' '))
-  const usualPort = /(?:--|redis-)sentinel(?!\S)/.test(launch.argv.join(' ')) ? 26_379 : 6_379
-  const start = listenOn(launch, findLastOption(launch, /--port\s+/), usualPort, hasConfigFile || hasOtherOptions)
+  const usualPort = /(?:--|^\S*redis-)sentinel(?!\S)/.test(launch.argv.join(' ')) ? 26_379 : 6_379
+  const start = listenOn(findLastOption(launch, /--port\s+/), usualPort, hasConfigFile || hasOtherOptions)
   const tlsPort = Number(findLastOption(launch, /--tls-port\s+/))
   return tlsPort > 0 ? { ...start, ports: [...(start.ports ?? []), tlsPort] } : start
 }

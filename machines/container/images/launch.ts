@@ -32,28 +32,13 @@ export function findLastOption({ argv }: ImageLaunch, option: RegExp): string | 
   return [...argv.join(' ').matchAll(pattern)].at(-1)?.[1]
 }
 
-const PORT_LINE = /^[ \t]*(?:\w+[-_])?port[ \t=]+["']?([1-9]\d{0,4})\b/gim
-
-/** Lists the ports that the files of ConfigMaps and Secrets set, as in `port = 3307`. The server may not read them. */
-const listPortsInFiles = ({ files }: ImageLaunch): number[] =>
-  files.mounts
-    .flatMap((mount) => (mount.ownerGroup === undefined ? [] : mount.files.values()))
-    .flatMap(({ content }) => [...content.matchAll(PORT_LINE)].map(([, port]) => Number(port)))
-
 /**
  * Describes a server with one port. A setting that is no port number, such as `$PORT`, leaves the usual port open.
  *
  * @param mayBeConfigured Whether something that the simulator does not read may move the port, or open another.
  */
-export function listenOn(
-  launch: ImageLaunch,
-  setting: string | undefined,
-  usualPort: number,
-  mayBeConfigured: boolean,
-): ServerStart {
-  const isNumber = /^[1-9]\d{0,4}$/.test(setting ?? '')
-  return {
-    ports: [isNumber ? Number(setting) : usualPort, ...(mayBeConfigured ? listPortsInFiles(launch) : [])],
-    mayHaveOtherPorts: mayBeConfigured || (!!setting && !isNumber),
-  }
+export function listenOn(setting: string | undefined, usualPort: number, mayBeConfigured: boolean): ServerStart {
+  if (!setting) return { ports: [usualPort], mayHaveOtherPorts: mayBeConfigured }
+  if (!/^[1-9]\d{0,4}$/.test(setting)) return { ports: [usualPort], mayHaveOtherPorts: true }
+  return { ports: [Number(setting)], mayHaveOtherPorts: mayBeConfigured }
 }

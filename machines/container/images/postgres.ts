@@ -168,12 +168,7 @@ export function startPostgres(launch: ImageLaunch): ServerStart {
     mountsAny(launch, CONFIG_PATHS) ||
     mountPaths.some((each) => each.endsWith('.conf')) ||
     readVariable(launch, 'POSTGRES_INITDB_ARGS')?.includes('port') === true
-  const listeners = listenOn(
-    launch,
-    flag ?? readVariable(launch, 'PGPORT'),
-    PORT,
-    flag === undefined && mayHaveOwnConfig,
-  )
+  const listeners = listenOn(flag ?? readVariable(launch, 'PGPORT'), PORT, flag === undefined && mayHaveOwnConfig)
 
   if (launch.config.command !== undefined || mountsAny(launch, [ENTRY_POINT])) return listeners
   const directory = { ...data, mayDiffer: data.mayDiffer || !isPathKnown }

@@ -86,11 +86,16 @@ function findOversizedHeap(each: ContainerSettings): HeapFlag | undefined {
   return deciding.every(({ bytes }) => bytes > limitBytes) ? deciding[0] : undefined
 }
 
-/** A script may start several JVMs, and the flags of one do not override those of another. */
+/** A script may start several JVMs, and the flags of one do not override those of another. A branch may never run. */
 function listJvms(each: ContainerSettings): ContainerSettings[] {
   const { settings = [] } = each
-  const script = settings.find(({ kind }) => kind === 'command')?.value.replaceAll('\\\n', ' ')
-  const commands = script?.match(JAVA_COMMAND)?.filter((command) => command.includes('-Xmx')) ?? []
+  const script = settings.find(({ kind }) => kind === 'command')?.value.replaceAll('\\\n', ' ') ?? ''
+  if (/(?:^|[\s;])(?:if|case)\s/.test(script)) return []
+  const commands =
+    script
+      .replaceAll(/(^|\s)#.*/g, '$1')
+      .match(JAVA_COMMAND)
+      ?.filter((command) => command.includes('-Xmx')) ?? []
   return commands.map((value) => ({
     ...each,
     settings: settings.map((setting) => (setting.kind === 'command' ? { ...setting, value } : setting)),

@@ -3,13 +3,12 @@
 import { findResourceByKind } from '#api/schema/schema'
 import { getWarningsForObject } from '#api/warnings/index'
 import { findController } from '#machines/addons/ingress/controllers/index'
+import { CLASS_ANNOTATION } from '#machines/addons/ingress/ingresses/ingress-route'
 import { listSourceWarnings } from '#manifests/repeated-keys'
 import type { ApiObject } from '#protocol/objects'
 import { getId } from '#runtime/cluster-state/queries/pod-templates'
 import type { ClusterView } from '../queries/objects.ts'
 import { defineRule } from './rule.ts'
-
-const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 
 /** GKE reads the class only from the deprecated annotation, so following the API server's advice would break the route. */
 function omitRequiredAnnotation(object: ApiObject): ApiObject {

@@ -214,6 +214,7 @@ describe('the open ports', () => {
       [6_379, 6_380, 9_000],
     ],
     ['Redis with TLS', { image: 'redis', args: ['--port', '0', '--tls-port', '6380'] }, [6_379, 6_380, 9_000]],
+    ['a replica', { image: 'redis', args: ['--replicaof', 'redis-sentinel', '6379'] }, [6_379]],
     ['a sentinel', { image: 'redis', args: ['/etc/sentinel.conf', '--sentinel'] }, [6_379, 9_000, 26_379]],
     ['PostgreSQL with unknown variables', { image: 'postgres:17', ...FROM_PLACEHOLDER }, [5_432, 9_000]],
   ])('of %s', (_, container, ports) => {
@@ -225,6 +226,7 @@ describe('the open ports', () => {
     ['postgres:17', ['-c', 'config_file=/etc/db/a.conf'], '/etc/db', "port = '5433'", [5_432, 5_433, 9_000]],
     ['redis', ['/etc/db/a.conf'], '/etc/db', '# port 26379\ntls-port 6380', [6_379, 6_380, 9_000]],
     ['redis', [], '/etc/db', 'port 6380', [6_379]],
+    ['mariadb:11', ['start-db'], '/etc/db', 'port=3307', [3_306, 3_307, 9_000]],
   ])('of %s with %j, and a file in %s that has %j', (image, args, mountPath, text, ports) => {
     const container = { image, args, env: toEnv(PASSWORD), volumeMounts: [{ name: 'data', mountPath }] }
     expect(listOpenPorts(container, { 'a.conf': text })).toEqual(ports)

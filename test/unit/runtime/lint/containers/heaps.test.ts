@@ -16,6 +16,8 @@ test.each<[string, string, string[]]>([
   ['only an initial size', env({ JAVA_OPTS: '-Xms513m' }), ['-Xms513m']],
   ['a command line', 'command: [java, -Xmx1g, -jar, app.jar]', ['-Xmx1g']],
   ['the first of two JVMs', "command: [sh, -c, 'java -Xmx2g -jar a.jar && exec java -Xmx256m -jar b.jar']", ['-Xmx2g']],
+  ['a JVM in a comment', 'command: [sh, -c, "# java -Xmx2g A\\njava -Xmx256m A"]', []],
+  ['a JVM in a branch', "command: [sh, -c, 'if big; then java -Xmx2g A; else java -Xmx256m A; fi']", []],
   ['two JVMs that fit', "command: [sh, -c, 'java -Xmx2g -Xmx64m A; java -Xmx256m B']", []],
   ['a secret in the command', `${env({ API_TOKEN: '-Xmx1g' })}, command: [java, $(API_TOKEN)]`, ['the heap size']],
   ['a flag that overrides the variable', `${env({ JAVA_OPTS: '-Xmx1g' })}, args: [-Xmx256m]`, []],

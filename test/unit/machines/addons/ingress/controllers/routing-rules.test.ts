@@ -1,4 +1,4 @@
-/** Each controller's own rules for paths, hosts, ports and order. `controllers.ts` names the source of each. */
+/** Each controller's own rules for paths, hosts, ports and order. Its file names the source. */
 import { describe, expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { GATEWAYS, HTTP_ROUTES } from '#machines/addons/ingress/gateways/gateway-api'
