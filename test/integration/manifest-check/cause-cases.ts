@@ -207,6 +207,8 @@ const storingAt = (mountPath: string) => [
     { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'web' } }] },
     {
       image: 'postgres:17.6',
+      ports: [{ containerPort: 5_432 }],
+      readinessProbe: { tcpSocket: { port: 5_432 } },
       env: [{ name: 'POSTGRES_PASSWORD', value: 'example' }],
       volumeMounts: [{ name: 'v', mountPath }],
     },
