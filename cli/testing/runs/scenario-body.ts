@@ -1,5 +1,6 @@
 /** Rejects asynchronous scenarios, whose checks could run after the result has been reported, or never. */
 import { createHook } from 'node:async_hooks'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { UsageError } from '#actor-model/options/usage-error'
 import { assertSynchronousResult, PLAIN_TEST_ADVICE } from '#runtime/cluster-state/condition'
 import type { ScenarioBody } from '#runtime/testing/scenario/scenario'
@@ -19,9 +20,14 @@ export const requireSynchronous =
   (body: ScenarioBody): ScenarioBody =>
   (context) => {
     let error: UsageError | undefined
+    // Parts of the package are required at their first use, for which Node.js creates promises of its own.
+    let requireDepth = 0
+    const [enterRequire, leaveRequire] = [() => requireDepth++, () => requireDepth--]
+    subscribe('tracing:module.require:start', enterRequire)
+    subscribe('tracing:module.require:end', leaveRequire)
     const hook = createHook({
       init(_, type) {
-        if (ASYNC_RESOURCE_TYPES.has(type)) error ??= createDeferredWorkError()
+        if (requireDepth === 0 && ASYNC_RESOURCE_TYPES.has(type)) error ??= createDeferredWorkError()
       },
     }).enable()
     try {
@@ -31,5 +37,7 @@ export const requireSynchronous =
       return result
     } finally {
       hook.disable()
+      unsubscribe('tracing:module.require:start', enterRequire)
+      unsubscribe('tracing:module.require:end', leaveRequire)
     }
   }
