@@ -241,6 +241,8 @@ test.each([
 ])("a claim above the image's own volume, with PGDATA %s", (value, fixes) => {
   const database = {
     image: 'postgres:17',
+    ports: [{ containerPort: 5_432 }],
+    readinessProbe: { tcpSocket: { port: 5_432 } },
     env: [
       { name: 'PGDATA', value },
       { name: 'POSTGRES_PASSWORD', value: 'example' },
