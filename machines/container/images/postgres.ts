@@ -76,7 +76,7 @@ function checkDataVersion(launch: ImageLaunch, data: DataDirectory): StartFailur
       'FATAL:  database files are incompatible with server\n' +
       `DETAIL:  The data directory was initialized by PostgreSQL version ${storedVersion}, which is not compatible with this version ${version}.\n`,
     cause: `PostgreSQL ${major} cannot read ${path}, which has the data of the major version ${storedVersion}`,
-    fix: `Keep the major version ${storedVersion}, or migrate the data first, with pg_upgrade or with a dump that you restore to a new volume.`,
+    fix: `Keep the major version ${storedVersion}, or migrate the data first, with pg_upgrade or with pg_dumpall and a new volume.`,
     isDoubtful: mayDiffer || isMovedByFlag,
   }
 }
